@@ -253,7 +253,7 @@ type UpTo<Max, Smaller extends number[] = []> = Smaller['length'] extends Max
   ? Max | Smaller[number]
   : UpTo<Max, [...Smaller, Smaller['length']]>;
 
-/** A feature above the floor, which a cluster may lack. Raising the floor lets the compiler list dead checks. */
+/** A feature above the floor, which a cluster may lack. When the floor rises, its checks fail to compile. */
 export type Feature = Exclude<Version, { version: UpTo<typeof FLOOR> }>['features'][number];
 
 /** The version that introduced each feature. The linter allows it only in the code that replays the log. */
@@ -263,6 +263,10 @@ export const VERSION_WITH = Object.fromEntries(
 
 /** Whether a cluster with this version of the rules has the feature. */
 export const hasFeature = (version: number, feature: Feature): boolean => version >= VERSION_WITH[feature];
+
+/** The oldest served version that has the feature. Without a feature, that is the floor. */
+export const firstVersionWith = (feature: Feature | undefined): number =>
+  feature === undefined ? FLOOR : VERSION_WITH[feature];
 
 /** The newest released version. Versions count from 1, and only the last one can be unreleased. */
 export const NEWEST: number = VERSIONS.filter(({ isReleased }) => isReleased).length;

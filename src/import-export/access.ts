@@ -51,10 +51,6 @@ export interface AccessReview {
    * own the room.
    */
   readonly owners: readonly { readonly room: string; readonly owner: string; readonly rightful: string }[];
-  /**
-   * The node that responded is too old to report access. That shows in its accounts, which lack `isBanned`.
-   */
-  readonly isIncomplete: boolean;
 }
 
 /**
@@ -107,7 +103,6 @@ export function reviewAccess(
       .filter(({ access, plannedRoom }) => plannedRoom === undefined && access.entry === 'open')
       .map(({ room, access }) => ({ room, access, isOpen: true, isWritable: false, outsiders: [] })),
     owners: rooms.flatMap((room) => reviewer.wrongOwnerOf(room) ?? []),
-    isIncomplete: importedAccounts.some(({ isBanned }) => isBanned === undefined),
   };
 }
 
@@ -166,7 +161,7 @@ class AccessReviewer {
 
   /** Returns the room's members and invited users who have no access to `source` in the export. */
   #outsidersOf(
-    { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
+    { members, invited, invitedBy, entry: clusterEntry }: RoomAccess,
     { source, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
     const memberIds = new Set(source.members);
@@ -198,12 +193,12 @@ class AccessReviewer {
     return [...members, ...invited]
       .filter((account) => !invitedInCluster.has(account))
       .flatMap((account) => this.#accounts.get(account) ?? [])
-      .filter((account) => account.isBanned !== true && !isLocalGuest(account) && !hasAccess(account));
+      .filter((account) => !account.isBanned && !isLocalGuest(account) && !hasAccess(account));
   }
 
   /** Reports an imported account that can log in, although this export would not create it. */
   staleAccountOf(account: KnownPerson): StaleAccount | null {
-    if (account.isBanned === true || !this.#listsPeople) return null;
+    if (account.isBanned || !this.#listsPeople) return null;
 
     const person = this.#personOf(account);
     if (person === undefined) return { name: account.name, category: 'missing' };

@@ -109,11 +109,6 @@ interface Destination {
   /** Whether the lines are appended after posts made in the cluster. They then get the current time. */
   readonly isLate?: boolean;
   readonly displayName?: string;
-  /**
-   * Whether the cluster supports comments, which are replies that stay in their thread. If not, they become
-   * ordinary replies.
-   */
-  readonly hasComments?: boolean;
 }
 
 /** Collects lines of one conversation into a `Batch`, which becomes one command in the log. */
@@ -165,7 +160,7 @@ export class BatchBuilder {
         : withMissingFile(line.text, file);
 
     // `size` is the position that this line is about to get.
-    if (line.isComment === true && this.#destination.hasComments === true) this.#comments.push(this.size);
+    if (line.isComment === true) this.#comments.push(this.size);
     this.#lines.push({
       by: this.#indexOf(author),
       laterMs: line.atMs - this.#lastMs,

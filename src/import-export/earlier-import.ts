@@ -118,7 +118,7 @@ export interface Gap {
 }
 
 /** Reads the cluster's lines (messages and events) of one conversation. */
-export type ReadClusterLines = (origin: string) => Promise<Omit<ImportedLines, 'next'> | null>;
+export type ReadClusterLines = (origin: string) => Promise<Omit<ImportedLines, 'next'>>;
 
 /**
  * Compares the lines of each conversation that an earlier import created. The result is indexed like
@@ -139,8 +139,8 @@ export async function compareRooms(
     const ranges = rangesByRoom.get(index);
     if (room === undefined || ranges === undefined) continue;
 
-    const clusterLines = await readClusterLines(room.origin);
-    comparisons.set(index, { room, ...compareLines(lines, ranges, room, clusterLines?.times ?? null) });
+    const { times } = await readClusterLines(room.origin);
+    comparisons.set(index, { room, ...compareLines(lines, ranges, room, times) });
   }
   return comparisons;
 }
@@ -231,7 +231,7 @@ export async function findFilesLeftOut(
     const room = roomsByOrigin.get(originOf(archive, source));
     if (room === undefined) continue;
 
-    const times = new Set((await readClusterLines(room.origin))?.withoutFile);
+    const times = new Set((await readClusterLines(room.origin)).withoutFile);
     for (const { start, end } of rangesByRoom.get(index) ?? [])
       for (let at = start; at < end; at += 1) {
         const file = times.has(lines.timeAt(at)) ? lines.lineAt(at).file : null;

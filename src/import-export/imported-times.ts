@@ -22,7 +22,7 @@ const lastLineMs = (room: KnownRoom): number => room.lastMs;
 
 /**
  * The original time after which the cluster accepts late lines, which is that of the last imported line. Null
- * if it accepts none, because it is too old for that, or no longer has that line.
+ * if the cluster no longer has that line.
  */
 const acceptsLateAfterMs = (room: KnownRoom): number | null => room.lateMs ?? null;
 

@@ -63,7 +63,7 @@ export function findNewMembers(
     const people = members
       .filter((id) => isPrivateInBoth || (entry === 'open' && plan.guests.has(id)))
       .flatMap((id) => accounts.get(originOf(archive, { id })) ?? [])
-      .filter(({ account, isBanned }) => isBanned !== true && !present.has(account));
+      .filter(({ account, isBanned }) => !isBanned && !present.has(account));
     if (people.length === 0) return [];
 
     const isAdded = hasNoLocalPosts(room) && !readableByOutsiders.has(room.origin);

@@ -47,13 +47,13 @@ interface Match {
 /**
  * Compares a conversation's lines in the export with the cluster.
  * @param ranges the positions of its lines in `store`.
- * @param clusterTimes the times of its lines that were imported in order; null if they cannot be read.
+ * @param clusterTimes the times of its lines that were imported in order.
  */
 export function compareLines(
   store: LineStore,
   ranges: readonly LineRange[],
   room: KnownRoom,
-  clusterTimes: readonly number[] | null,
+  clusterTimes: readonly number[],
 ): Comparison {
   // If the room's import was interrupted (`isComing`), that explains a lack of lines better than a release
   // which left out the text of cards. A wrong guess may then repeat a line, instead of losing some.
@@ -64,7 +64,7 @@ export function compareLines(
 
   // Lines that were imported after a user's post got the time of that import instead of their own. Where the
   // cluster's times are unknown, the export's are filled in, so that nothing there counts as missing.
-  const knownUpToMs = clusterTimes === null ? 0 : importedInOrderUpToMs(room);
+  const knownUpToMs = importedInOrderUpToMs(room);
   const times = new Set(clusterTimes);
   for (const message of messages)
     for (const ms of lineTimesOf(message)) if (ms > knownUpToMs && ms <= endMs) times.add(ms);

@@ -462,8 +462,6 @@ export interface Survey {
   readonly largestSenderBytes: number;
   /** The number of replies. */
   readonly replies: number;
-  /** The number of reactions by each person. */
-  readonly reactions: ReadonlyMap<string, number>;
 }
 
 type FileFilter = (file: ArchiveFile) => boolean;
@@ -510,7 +508,6 @@ class SurveyCollector implements LineSink, Survey {
   /** Total file size by sender, in bytes. */
   readonly #bytesBySender = new Map<string, number>();
   replies = 0;
-  readonly reactions = new Map<string, number>();
 
   constructor(rooms: number, onProgress: (lines: number) => void, wantsFile: FileFilter) {
     this.#onProgress = onProgress;
@@ -529,8 +526,6 @@ class SurveyCollector implements LineSink, Survey {
     this.linesPerRoom[room] = (this.linesPerRoom[room] ?? 0) + 1;
     this.textBytes += Buffer.byteLength(text);
     if (replyTo !== NO_LINE) this.replies += 1;
-    for (const reaction of line.reactions)
-      for (const id of reaction.by) this.reactions.set(id, (this.reactions.get(id) ?? 0) + 1);
 
     if (file !== null && this.wantsFile(file)) {
       if (file.at === '') this.absentFiles += 1;

@@ -6,7 +6,7 @@
 import { PROTOCOL_REQUESTS, QUERIES } from '../../src/chat/commands/index.ts';
 import { OTHER_WORDS } from '../../src/chat/protocol/requests.ts';
 import { commandWordOf } from '../../src/chat/schema/line.ts';
-import { NEWEST } from '../../src/chat/version-table.ts';
+import { NEWEST, firstVersionWith } from '../../src/chat/version-table.ts';
 import { SEED } from '../support/authenticator.ts';
 import { TRANSPORTS, type PipeConnection, type Reply } from './connections.ts';
 import type { Example, Protocol } from './request-fuzzer.ts';
@@ -147,8 +147,8 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
 
 const SYNTAXES = [
   ...PROTOCOL_REQUESTS.map(({ protocol, sinceVersion }) => ({ syntax: protocol.syntax, sinceVersion })),
-  ...OTHER_WORDS,
-].flatMap(({ syntax, sinceVersion = 1 }) => (sinceVersion <= NEWEST ? syntax : []));
+  ...OTHER_WORDS.map(({ syntax, feature }) => ({ syntax, sinceVersion: firstVersionWith(feature) })),
+].flatMap(({ syntax, sinceVersion }) => (sinceVersion <= NEWEST ? syntax : []));
 
 const GOODBYES = new Set(['bye', 'quit', 'exit']);
 const QUERY_WORDS = new Set(QUERIES.map(({ protocol }) => commandWordOf(protocol.syntax)));

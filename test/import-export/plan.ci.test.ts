@@ -69,7 +69,10 @@ describe('planFor', () => {
   });
 
   it('matches an existing account by name only if the operator confirms it', () => {
-    const facts = { ...EMPTY_CLUSTER, people: [{ account: 1, name: 'Ann', origin: '' }] };
+    const facts = {
+      ...EMPTY_CLUSTER,
+      people: [{ account: 1, name: 'Ann', origin: '', mail: '', isBanned: false }],
+    };
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect(plan.ambiguousNames).toEqual(['Ann']);
     expect(namesWithStatus(plan.people)[0]).toBe('ann2 new');
@@ -82,8 +85,8 @@ describe('planFor', () => {
   it('finds earlier imported people and rooms by their origin, even after a rename', () => {
     const facts = {
       people: [
-        { account: 1, name: 'anna', origin: 'slack T1 U-ann' },
-        { account: 2, name: 'cem', origin: 'slack T1 U-cem' },
+        { account: 1, name: 'anna', origin: 'slack T1 U-ann', mail: '', isBanned: false },
+        { account: 2, name: 'cem', origin: 'slack T1 U-cem', mail: '', isBanned: false },
       ],
       rooms: [
         { name: '#lobby', lines: 7, ...IMPORT_FIELDS, origin: 'slack T1 C-general' },

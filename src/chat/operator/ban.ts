@@ -50,16 +50,9 @@ export const ban = defineOperatorCommand('ban', {
   help: 'log an account out and block its logins',
   parameters: { reason: optionalText('the reason, which the user sees') },
   toFields: ({ name, reason }) => ({ name, note: reason }),
-  formatReply: ({ subject, webhooks, ownedRooms, rules }) => {
-    const remedy =
-      rules < VERSION_WITH.administrators
-        ? 'Deleting the account passes them to other members.'
-        : 'To choose a new owner: npx --no conclave rooms owner ROOM NAME';
-    return (
-      `Banned ${subject}, and logged out all of the account's devices.` +
-      listOwnedRooms(`${subject} still owns these rooms:`, ownedRooms, ({ address }) => address) +
-      (ownedRooms.count === 0 ? '' : `\n${remedy}`) +
-      webhookReminder(subject, webhooks)
-    );
-  },
+  formatReply: ({ subject, webhooks, ownedRooms }) =>
+    `Banned ${subject}, and logged out all of the account's devices.` +
+    listOwnedRooms(`${subject} still owns these rooms:`, ownedRooms, ({ address }) => address) +
+    (ownedRooms.count === 0 ? '' : '\nTo choose a new owner: npx --no conclave rooms owner ROOM NAME') +
+    webhookReminder(subject, webhooks),
 });

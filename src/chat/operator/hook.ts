@@ -41,10 +41,7 @@ export const hook = defineOperatorCommand('hook', {
       description:
         "an existing code or URL: one from Mattermost, or this webhook's own, to add the room to it",
     },
-    strict: {
-      ...optionalFlag('refuse posts for a room that the webhook does not have'),
-      sinceVersion: VERSION_WITH.strictWebhooks,
-    },
+    strict: optionalFlag('refuse posts for a room that the webhook does not have'),
   },
   secret: 'hook',
   toFields: ({ room, name, strict }, key) => ({

@@ -127,7 +127,6 @@ export const revokeInvitationsBy = ({ people }: ChatState, inviter: AccountIndex
 const guestParameter: Parameter<string | undefined> = {
   type: 'room',
   description: 'create guests, who see only this room',
-  sinceVersion: VERSION_WITH.guests,
 };
 
 /**
@@ -154,12 +153,12 @@ export const invite = defineOperatorCommand('invite', {
   },
   secret: 'code',
   returnsCount: true,
-  toFields: ({ uses, days, note, to, guest }, key, rules) => ({
+  toFields: ({ uses, days, note, to, guest }, key) => ({
     key,
     uses: maxAccounts(uses, to),
     forMs: days * DAY_MS,
     note,
-    ...addressedIfSupported(to, rules),
+    ...(to !== '' && { to }),
     ...(guest !== undefined && { guestRoom: withRoomPrefix(guest) }),
   }),
   formatReply: ({ count, secret, page }, { uses, days, to }) => {

@@ -13,7 +13,7 @@ import { findAccount, type AuditKind } from '../state/people.ts';
 import { idOfName } from '../text/account-ids.ts';
 import type { OwnedRooms, PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
-import { VERSION_WITH } from '../version-table.ts';
+import { VERSION_WITH, type Feature } from '../version-table.ts';
 import { isBuiltIn } from '../state/posting-bots.ts';
 
 /** The outcome of a successful operator command. It is recorded in the audit log. */
@@ -51,8 +51,8 @@ export interface Parameter<Value> {
   readonly description: string;
   /** The name shown on the command line, if it differs from the key. */
   readonly displayName?: string;
-  /** The version of the rules that added it to an older command. It is offered once that is released. */
-  readonly sinceVersion?: number;
+  /** Set if a feature above the floor adds it to an older command. It is offered once that is released. */
+  readonly feature?: Feature;
 }
 
 /** A valid name for a new account. */

@@ -47,13 +47,11 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     // The node replaces this with its count.
     found: 0,
   }),
-  formatReply: ({ subject, count, rules }) =>
+  formatReply: ({ subject, count }) =>
     (count === 0
       ? `Found no messages from ${subject} to delete.`
       : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`) +
-    (rules < VERSION_WITH.fullPurges
-      ? ''
-      : `\nTo delete all that the account stored, including reactions and webhooks: npx --no conclave users purge ${subject} --dry-run`),
+    `\nTo delete all that the account stored, including reactions and webhooks: npx --no conclave users purge ${subject} --dry-run`,
 });
 
 /**
@@ -86,12 +84,10 @@ export const purgeAll = defineOperatorCommand('purge', {
   returnsCount: true,
   timeoutMs: 600_000,
   toFields: ({ name, since }) => ({ name, sinceMs: since, accounts: 0 }),
-  formatReply: ({ subject, count, rules }, { since }) =>
+  formatReply: ({ subject, count }, { since }) =>
     `Deleted ${messageCount(count)} from ${subject} and from any webhooks that they created. ` +
     (since === 0
-      ? 'Their reactions, events and unused rooms are deleted too, and so are those webhooks.'
-      : 'Their reactions and events in that period are deleted too.') +
-    (since === 0 && rules >= VERSION_WITH.later
-      ? ' Deleted their saved messages, reminders, scheduled posts and memberships of user groups.'
-      : ''),
+      ? 'Their reactions, events and unused rooms are deleted too, and so are those webhooks. ' +
+        'Deleted their saved messages, reminders, scheduled posts and memberships of user groups.'
+      : 'Their reactions and events in that period are deleted too.'),
 });

@@ -16,8 +16,8 @@ export const renewSecret = defineOperatorCommand('renew-secret', {
     return { subject: provider.issuer, changes: [{ kind: 'setSetting', setting }] };
   },
 
-  // Its route (`sso-secret-route.ts`) and its command line also serve older rules, so they are written by
-  // hand. The fields below are mostly placeholders.
+  // Its route (`sso-secret-route.ts`) and its command line are written by hand, so the fields below are
+  // mostly placeholders.
   method: 'POST',
   path: '/login/secret',
   usage: '',

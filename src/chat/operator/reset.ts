@@ -6,7 +6,6 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isAppOnlyBot } from '../state/login-and-mail.ts';
 import type { Person } from '../state/people.ts';
 import { awaitsLink, isFoundByAddress } from '../state/sso-links.ts';
-import { VERSION_WITH } from '../version-table.ts';
 import { revokeInvitationsBy } from './invite.ts';
 import {
   withAccount,
@@ -91,16 +90,10 @@ export const reset = defineOperatorCommand('reset', {
   help: 'replace a forgotten password with a one-time password, and log the account out',
   parameters: {
     days: passwordDays,
-    revokeAll: {
-      ...optionalFlag(
-        'after a break-in: also remove the email address, the link to single sign-on, and any second factor',
-      ),
-      sinceVersion: VERSION_WITH.ssoUnlinking,
-    },
-    removeFactor: {
-      ...optionalFlag('after the loss of a phone: also remove the second factor'),
-      sinceVersion: VERSION_WITH.secondFactors,
-    },
+    revokeAll: optionalFlag(
+      'after a break-in: also remove the email address, the link to single sign-on, and any second factor',
+    ),
+    removeFactor: optionalFlag('after the loss of a phone: also remove the second factor'),
   },
   secret: 'password',
   toFields: ({ name, days, revokeAll, removeFactor }, passwordHash) => ({

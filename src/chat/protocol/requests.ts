@@ -17,10 +17,10 @@ import {
 } from '../commands/index.ts';
 import { CLIENT_ID } from '../commands/delivery/hello.ts';
 import { send } from '../commands/messages/send.ts';
-import { SEEN_EXTENSION } from '../rules/crossed-posts.ts';
 import { fault, isFault, commandWordOf, firstField, type Fault, type LineReader } from '../schema/line.ts';
 import { refusalText } from '../text/refusals.ts';
 import { quoteInput } from '../text/visible-text.ts';
+import type { Feature } from '../version-table.ts';
 import type { Reply } from './replies.ts';
 import { SIGN_IN_FORMS } from './sign-in-forms.ts';
 
@@ -108,8 +108,8 @@ type Parser = (rest: string | null) => Request | Fault | null;
 interface OtherWord {
   /** The word, and a placeholder for each argument. The floods and the fuzzer build their lines from it. */
   readonly syntax: string;
-  /** The version of the rules that introduces it. The default is the first. */
-  readonly sinceVersion?: number;
+  /** Set if the word needs a feature above the floor. */
+  readonly feature?: Feature;
   readonly parse: Parser;
 }
 
@@ -131,15 +131,13 @@ const parseSeen: Parser = (rest) => {
   const [word, args] = firstField(command);
   const seenUpTo = parseWhole(digits);
   const parse = AFTER_SEEN.has(word.toLowerCase()) ? PARSERS.get(word.toLowerCase()) : undefined;
-  if (seenUpTo === null || parse === undefined) {
-    const usage =
-      'seen takes a message number or 0, then 3, reply, comment or files, as in seen|17|3|to|text';
-    return { fault: usage, newer: SEEN_EXTENSION };
-  }
+  if (seenUpTo === null || parse === undefined)
+    return fault(
+      'seen takes a message number or 0, then 3, reply, comment or files, as in seen|17|3|to|text',
+    );
 
   const request = parse(args);
-  if (request === null) return null;
-  return isFault(request) ? { ...request, newer: SEEN_EXTENSION } : ({ ...request, seenUpTo } as Request);
+  return request === null || isFault(request) ? request : ({ ...request, seenUpTo } as Request);
 };
 
 const parseCredit: Parser = (rest) => {
@@ -177,7 +175,7 @@ export const OTHER_WORDS: readonly OtherWord[] = [
     parse: (rest) => (rest !== null && CLIENT_ID.test(rest) ? { kind: 'replaces', clientId: rest } : null),
   },
   { syntax: 'verify|password', parse: (rest) => ({ kind: 'verify', password: rest || null }) },
-  { syntax: 'seen|17|3|to|text', sinceVersion: SEEN_EXTENSION.sinceVersion, parse: parseSeen },
+  { syntax: 'seen|17|3|to|text', parse: parseSeen },
   ...SIGN_IN_FORMS,
 ];
 

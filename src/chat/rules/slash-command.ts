@@ -15,8 +15,6 @@ export interface SlashCommand<Action = TerminalAction> {
   readonly help: string;
   /** The page of `/help` that explains it. */
   readonly helpPage: HelpPage;
-  /** The version of the rules that introduced this form, if its command is older. */
-  readonly sinceVersion?: number;
 }
 
 /**

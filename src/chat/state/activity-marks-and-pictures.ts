@@ -65,10 +65,13 @@ export const ActivityMarks = record(
 export const activityMarksOf = ({ activityMarks }: ChatState, account: AccountIndex): ActivityMarks =>
   activityMarks.get(account) ?? ActivityMarks.create({ account });
 
+/** Marks in their present form. Those that were stored before version 12 have no floor. */
+export type MarksWithFloor = ActivityMarks & { readonly floor: number };
+
 /** Adds read marks by the rules of version 12. Their IDs must be those of lines. */
-export function withReadMarks(marks: ActivityMarks, read: Partial<ReadEntries>): ActivityMarks {
+export function withReadMarks(marks: ActivityMarks, read: Partial<ReadEntries>): MarksWithFloor {
   const { upTo, also, threads, floor } = withMarks(readEntriesIn(marks), read);
-  return { ...marks, readUpTo: upTo, opened: also, threads, floor } as ActivityMarks;
+  return { ...marks, readUpTo: upTo, opened: also, threads, floor } as MarksWithFloor;
 }
 
 /** Finds a followed thread by its first message. It is a binary search, because scans ask for each reply. */

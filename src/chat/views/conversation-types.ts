@@ -32,10 +32,7 @@ export interface Line {
   readonly flags?: number;
   /** Set if the author has no account now, so that `from` may be another user's name. It is not stored. */
   readonly isAuthorGone?: true;
-  /**
-   * From version 8 of the rules on: a notice was edited, which its kind does not show. It is also set in the
-   * `edit` lines of a notice.
-   */
+  /** A notice was edited, which its kind does not show. It is also set in the `edit` lines of a notice. */
   readonly isEdited?: true;
   /** Only in Activity: the account has answered this message, or joined the room after it. */
   readonly isSettled?: true;
@@ -77,11 +74,8 @@ export interface ChatSummary {
   readonly unread: number;
   /** The account's own messages in this conversation have been received up to this ID. */
   readonly receivedUpTo: MessageIdOrNone;
-  /**
-   * The notification level, and the number of unread mentions. Null if the cluster is too old to support them
-   * (before version 4 of the rules).
-   */
-  readonly notifications: { readonly notify: Level['level']; readonly mentions: number } | null;
+  /** The notification level, and the number of unread mentions. */
+  readonly notifications: { readonly notify: Level['level']; readonly mentions: number };
   /** Whether the account has starred the conversation. */
   readonly isStarred: boolean;
   /** Its section in the account's sidebar. */

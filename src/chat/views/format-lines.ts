@@ -144,7 +144,7 @@ export function chatLine(chat: ChatSummary, reader: 'program' | 'person'): strin
 }
 
 const notificationFields = ({ notifications }: ChatSummary): string =>
-  notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
+  `;mentions=${notifications.mentions};notify=${notifications.notify}`;
 
 /** The other participants of a group conversation, which the protocol calls `talk`. */
 const participantsField = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
@@ -170,8 +170,8 @@ const writersField = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
 
 function statusText({ unread, notifications, isStarred, writes }: ChatSummary): string {
   const words = unread === 0 ? 'all read' : `${unread} unread`;
-  const mentionText = (notifications?.mentions ?? 0) === 0 ? '' : `, ${notifications?.mentions} for you`;
-  const muted = notifications?.notify === 'none' ? ', muted' : '';
+  const mentionText = notifications.mentions === 0 ? '' : `, ${notifications.mentions} for you`;
+  const muted = notifications.notify === 'none' ? ', muted' : '';
   return `${words}${mentionText}${muted}${isStarred ? ', starred' : ''}${writes === 'nobody' ? ', archived' : ''}`;
 }
 

@@ -10,6 +10,7 @@ import type { SlashCommands } from '../rules/slash-command.ts';
 import { lineReader, type LineReader } from '../schema/line.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { Refusal } from '../state/result.ts';
+import { firstVersionWith, type Feature } from '../version-table.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './format-lines.ts';
@@ -79,8 +80,8 @@ interface CommonOptions<Args> {
   readonly syntax: string;
   /** A custom parser, for a line that those placeholders cannot describe. */
   readonly parse?: LineReader<Args>;
-  /** The first version of the rules (the cluster's feature level) that supports the query. */
-  readonly sinceVersion: number;
+  /** Set if the query reads the data of a feature above the floor. A cluster without it refuses the query. */
+  readonly feature?: Feature;
   readonly help: Help;
   readonly slashCommand: SlashCommands;
 }
@@ -90,6 +91,7 @@ interface CommonOptions<Args> {
  */
 export interface Query<Args = unknown, Views = ConversationViews> {
   readonly kind: string;
+  /** The oldest version of the rules under which a node answers it. */
   readonly sinceVersion: number;
   readonly forGuests: GuestAccess;
   readonly answer: QueryHandler<Args, Views> | 'by-node';
@@ -109,7 +111,7 @@ export function defineQuery<const Kind extends string, Args extends object = obj
   {
     syntax,
     parse = lineReader(syntax) as LineReader<Args>,
-    sinceVersion,
+    feature,
     help,
     slashCommand,
     forGuests,
@@ -118,7 +120,7 @@ export function defineQuery<const Kind extends string, Args extends object = obj
 ): Query<{ readonly kind: Kind } & Args> {
   return {
     kind,
-    sinceVersion,
+    sinceVersion: firstVersionWith(feature),
     forGuests,
     answer,
     protocol: {

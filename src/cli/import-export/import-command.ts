@@ -20,7 +20,6 @@ import {
   withReusedNames,
   type FileLeftOut,
   type Gap,
-  type ReadClusterLines,
 } from '../../import-export/earlier-import.ts';
 import { HistoryFullError, ImportRun, type ImportResult } from '../../import-export/import-run.ts';
 import {
@@ -246,12 +245,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       survey: surveyed,
       excesses: findExcesses(archive, surveyed, plan, facts, Date.now()),
       gaps: differences.gaps,
-      filesLeftOut: await findFilesLeftOut(
-        archive,
-        surveyed,
-        facts,
-        linesReader(cluster, differences.review),
-      ),
+      filesLeftOut: await findFilesLeftOut(archive, surveyed, facts, (origin) => cluster.linesOf(origin)),
     };
     if (options.yes === true) return importAndReport(job, cluster, forecast, differences);
 
@@ -343,12 +337,6 @@ function howToImport(job: Job, forecast: Forecast, guestProblems: readonly strin
     : `${warning}To import: ${commands.importAgain(COMPLETE_IMPORT)}`;
 }
 
-/** The review is incomplete if the node is too old, and the lines of earlier imports are then not read. */
-const linesReader =
-  (cluster: ImportCluster, review: AccessReview): ReadClusterLines =>
-  async (origin) =>
-    review.isIncomplete ? null : cluster.linesOf(origin);
-
 /** Compares the export with the cluster, as it is after the `lost` rights are revoked. */
 async function compare(
   { archive, plan }: Job,
@@ -359,7 +347,7 @@ async function compare(
 ): Promise<Differences> {
   // Compare three things: who has access, which messages cannot be added (gaps), and which members are new.
   const review = reviewAccess(archive, plan, currentFacts);
-  const gaps = await findGaps(archive, surveyed, currentFacts, review, linesReader(cluster, review));
+  const gaps = await findGaps(archive, surveyed, currentFacts, review, (origin) => cluster.linesOf(origin));
   const newMembers = findNewMembers(archive, surveyed, plan, currentFacts, review);
   return { review, gaps, lost, newMembers, joined: await membersJoinedSinceImport(cluster, review) };
 }
@@ -483,8 +471,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
 
   // `exposures` allow more than the export does. `vanished` rooms are open here, and missing from the export.
   const roomsWithExcessAccess = (currentFacts: ImportFacts): readonly Exposure[] => {
-    const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, currentFacts);
-    if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
+    const { exposures, vanished } = reviewAccess(archive, plan, currentFacts);
     return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
   };
 

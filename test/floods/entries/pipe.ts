@@ -4,7 +4,7 @@ import { DAY_MS } from '../../../src/base/units.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { OTHER_WORDS } from '../../../src/chat/protocol/requests.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
+import { NEWEST, firstVersionWith } from '../../../src/chat/version-table.ts';
 import { SEED, STEP_MS, codeAt } from '../../support/authenticator.ts';
 import type { Context, Group } from '../flood.ts';
 import { BIG_ROOM, CROWD, FLOODED_DOMAIN, PASSWORD, TAB_CODE } from '../population.ts';
@@ -125,9 +125,12 @@ function wordOf(syntax: string) {
   return { syntax, protocol, line: (context: Context) => lineFor(syntax, context, placeholders) };
 }
 
-const isReleased = ({ sinceVersion = 1 }): boolean => sinceVersion <= NEWEST;
-const REQUEST_LINES = PROTOCOL_REQUESTS.filter(isReleased).map(({ protocol }) => wordOf(protocol.syntax));
-export const OTHER_LINES = OTHER_WORDS.filter(isReleased).map(({ syntax }) => wordOf(syntax));
+const REQUEST_LINES = PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST).map(
+  ({ protocol }) => wordOf(protocol.syntax),
+);
+export const OTHER_LINES = OTHER_WORDS.filter(({ feature }) => firstVersionWith(feature) <= NEWEST).map(
+  ({ syntax }) => wordOf(syntax),
+);
 
 /** Every other command comes over a WebSocket, so that all fit within the node's limit for connections. */
 const COMMAND_ENTRIES = [

@@ -1,5 +1,4 @@
 import { defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list
@@ -8,7 +7,6 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const list = defineQuery('list', {
   syntax: '2',
   parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
-  sinceVersion: VERSION_WITH.accounts,
   forGuests: 'allowed',
   help: 'list all accounts; 2|pattern lists those that match, as in 2|J.*',
   slashCommand: {

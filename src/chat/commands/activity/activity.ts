@@ -18,7 +18,6 @@ import {
   type Answer,
   type QueryContext,
 } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 import { INDEXING, splitNoWait } from './no-wait.ts';
 
 interface PageArgs {
@@ -80,7 +79,6 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
       ? fault('activity takes a message below which to go on, as in activity|17')
       : { below, watch, noWait };
   },
-  sinceVersion: VERSION_WITH.activity,
   forGuests: 'allowed',
   help: null,
   slashCommand: null,
@@ -96,7 +94,7 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
 });
 
 /** Declares a query whose lines for programs begin with their thread. */
-const listQuery = <Of extends 'unread' | 'threads'>(of: Of, sinceVersion: number) => {
+const listQuery = <Of extends 'unread' | 'threads'>(of: Of) => {
   const word = QUERY_WORDS[of];
   return defineQuery<(typeof QUERY_WORDS)[Of], PageArgs>(word, {
     syntax: word,
@@ -107,7 +105,6 @@ const listQuery = <Of extends 'unread' | 'threads'>(of: Of, sinceVersion: number
         ? fault(`${word} takes a message below which to go on, as in ${word}|17`)
         : { below, noWait };
     },
-    sinceVersion,
     forGuests: 'allowed',
     help: null,
     slashCommand: null,
@@ -121,7 +118,7 @@ const listQuery = <Of extends 'unread' | 'threads'>(of: Of, sinceVersion: number
 };
 
 /** Lists the unread entries of Activity, so that a client finds one behind any number of read ones. */
-export const unreadActivity = listQuery('unread', VERSION_WITH.threadMarks);
+export const unreadActivity = listQuery('unread');
 
 /** Lists the threads that the account has written in or follows, the one with the latest reply first. */
-export const threads = listQuery('threads', VERSION_WITH.activity);
+export const threads = listQuery('threads');

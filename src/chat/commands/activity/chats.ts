@@ -3,7 +3,6 @@ import { newestFirst, type ChatSummary } from '../../views/conversation-types.ts
 import { chatLine } from '../../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../../views/query.ts';
 import { sortInSteps } from '../../views/in-steps.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 import { INDEXING, splitNoWait } from './no-wait.ts';
 
 /** Sorts starred conversations first, and then by recency. */
@@ -21,7 +20,6 @@ export const chats = defineQuery<'chats', { readonly noWait: boolean }>('chats',
     const { fields, noWait } = splitNoWait(rest);
     return fields.length === 0 ? { noWait } : fault('chats takes nothing but nowait, as in chats|nowait');
   },
-  sinceVersion: VERSION_WITH.conversations,
   forGuests: 'allowed',
   help: { coveredBy: 'search|words' },
   slashCommand: {

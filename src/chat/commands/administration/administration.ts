@@ -2,7 +2,6 @@ import { withRoomPrefix } from '../../operator/hook.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import { ADMINISTRATION_LISTS, type AdministrationQuery } from '../../views/administration.ts';
 import { defineQuery, listAnswer } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists the administrators, for everybody. The other lists are for administrators, and not for their app
@@ -24,7 +23,6 @@ export const administration = defineQuery<'administration', AdministrationQuery>
 
     return { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
   },
-  sinceVersion: VERSION_WITH.administrators,
   forGuests: 'refused',
   help: 'list the administrators; for them also people, invitations, webhooks, rooms, members|#room, limits and audit',
   slashCommand: null,

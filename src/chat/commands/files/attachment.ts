@@ -1,6 +1,5 @@
 import type { MessageId } from '../../ids.ts';
 import { formatFileAddress } from '../../text/file-address.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 import { counted, defineQuery } from '../../views/query.ts';
 
 /**
@@ -9,7 +8,6 @@ import { counted, defineQuery } from '../../views/query.ts';
  */
 export const attachment = defineQuery<'attachment', { readonly message: MessageId }>('attachment', {
   syntax: 'attachment|17',
-  sinceVersion: VERSION_WITH.files,
   forGuests: 'allowed',
   help: null,
   slashCommand: null,

@@ -1,10 +1,8 @@
-import { VERSION_WITH } from '../../version-table.ts';
 import { defineQuery } from '../../views/query.ts';
 
 /** Returns `handle|secret`, with which the caller's client signs downloads while it is logged in. */
 export const fileKey = defineQuery('file-key', {
   syntax: 'file-key',
-  sinceVersion: VERSION_WITH.fileLogins,
   forGuests: 'allowed',
   help: null,
   slashCommand: null,

@@ -1,12 +1,10 @@
 import { MIB } from '../../../base/units.ts';
 import { percentOf } from '../../text/near-limit.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 import { defineQuery } from '../../views/query.ts';
 
 /** Reports how much of `filesOfSenderMB` the caller's own files use, so that a client can warn in time. */
 export const quota = defineQuery('quota', {
   syntax: 'quota',
-  sinceVersion: VERSION_WITH.files,
   forGuests: 'allowed',
   help: { coveredBy: 'file|#lobby|ID|caption' },
   slashCommand: null,

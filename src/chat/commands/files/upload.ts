@@ -1,7 +1,6 @@
 import { parseWhole } from '../../../base/whole-number.ts';
 import { defineQuery } from '../../views/query.ts';
 import { fault } from '../../schema/line.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Requests permission to upload a file of this size. The node replies with an upload ticket, a signed token
@@ -16,7 +15,6 @@ export const upload = defineQuery<'upload', { readonly bytes: number }>('upload'
       ? fault('upload takes the size of the file in bytes, as in upload|81234')
       : { bytes };
   },
-  sinceVersion: VERSION_WITH.files,
   forGuests: 'allowed',
   help: { coveredBy: 'file|#lobby|ID|caption' },
   slashCommand: null,

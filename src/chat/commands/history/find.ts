@@ -2,7 +2,6 @@ import { fault } from '../../schema/line.ts';
 import { matchesEverything, searchTerms, takeLinkFilter } from '../../text/search-terms.ts';
 import { formatPosition, parsePosition } from '../../text/time-position.ts';
 import { defineQuery, linesFor } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Like `search`, but in the order of the messages' times, which differs from that of their IDs after an
@@ -26,7 +25,6 @@ export const find = defineQuery('find', {
 
     return { terms, hasLink, conversation: conversation === '' ? null : conversation, before };
   },
-  sinceVersion: VERSION_WITH.conversations,
   forGuests: 'allowed',
   help: 'search by time, also in imported history, and with has:link',
   slashCommand: null,

@@ -2,7 +2,6 @@ import { parseWhole } from '../../../base/whole-number.ts';
 import { counted, linesFor, defineQuery, nextRequest } from '../../views/query.ts';
 import { fault } from '../../schema/line.ts';
 import type { PageQuery } from '../../views/conversation-types.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 const DEFAULT_LINES = 20;
 const MAX_LINES = 100;
@@ -22,7 +21,6 @@ export const history = defineQuery('history', {
       return fault('history takes a conversation, a message and a number, as in history|#room|before|17|50');
     return { conversation, query };
   },
-  sinceVersion: VERSION_WITH.conversations,
   forGuests: 'allowed',
   help: 'read what was said before, with somebody or in a #room',
   slashCommand: {

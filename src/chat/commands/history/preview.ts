@@ -1,7 +1,6 @@
 import { fault, firstField, isFault } from '../../schema/line.ts';
 import type { GuestSafeViews } from '../../views/guest-safe-views.ts';
 import { defineQuery, type Query } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 import { find } from './find.ts';
 import { history } from './history.ts';
 import { pins } from '../messages/pins.ts';
@@ -37,7 +36,6 @@ export const preview = defineQuery<'preview', { readonly query: ReadingQuery; re
       const args = query.protocol.parse(fields) as object;
       return isFault(args) ? args : { query, args };
     },
-    sinceVersion: VERSION_WITH.roomPreviews,
     forGuests: 'allowed',
     help: 'read an open room without joining it; also before search, find, show, thread, pins and reactions',
     slashCommand: null,

@@ -3,7 +3,6 @@ import { SCAN_COMPLETE } from '../../state/budgets.ts';
 import { linesFor, defineQuery } from '../../views/query.ts';
 import { fault } from '../../schema/line.ts';
 import { matchesEverything, searchTerms } from '../../text/search-terms.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Finds messages that contain all the words, highest ID first. It can filter by sender, time range, file and
@@ -29,7 +28,6 @@ export const search = defineQuery('search', {
       below,
     };
   },
-  sinceVersion: VERSION_WITH.conversations,
   forGuests: 'allowed',
   help: 'find something in your conversations, also with from:ann after:2026-03-01 before:2026-04-01 has:file; chats lists them',
   slashCommand: {

@@ -1,11 +1,9 @@
 import { linesFor, defineQuery } from '../../views/query.ts';
 import type { MessageId } from '../../ids.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /** Returns one message by its ID. */
 export const show = defineQuery<'show', { readonly message: MessageId }>('show', {
   syntax: 'show|17',
-  sinceVersion: VERSION_WITH.repliesAndReactions,
   forGuests: 'allowed',
   help: { coveredBy: 'reply|17|text' },
   slashCommand: null,

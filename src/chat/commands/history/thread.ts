@@ -4,7 +4,6 @@ import { messageId } from '../../ids.ts';
 import { SCAN_COMPLETE } from '../../state/budgets.ts';
 import type { ThreadQuery } from '../../views/thread-views.ts';
 import { counted, linesFor, defineQuery, nextRequest } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists a message and all its direct and indirect replies, one page at a time. For a program, a page ends
@@ -24,7 +23,6 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
 
     return { message: messageId(id), after };
   },
-  sinceVersion: VERSION_WITH.repliesAndReactions,
   forGuests: 'allowed',
   help: { coveredBy: 'reply|17|text' },
   slashCommand: {

@@ -1,6 +1,5 @@
 import { FAILURES } from '../../text/later.ts';
 import { encodeDeviceText } from '../../text/visible-text.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 import { singleLineText } from '../../views/format-lines.ts';
 import type { LaterSummary } from '../../views/later-views.ts';
 import { defineQuery, listAnswer } from '../../views/query.ts';
@@ -8,7 +7,6 @@ import { defineQuery, listAnswer } from '../../views/query.ts';
 /** Lists the account's items of Later, oldest first. Clients read their messages with `show`. */
 export const later = defineQuery('later', {
   syntax: 'later',
-  sinceVersion: VERSION_WITH.later,
   forGuests: 'allowed',
   help: 'list saved messages, reminders and scheduled posts; later-change|1|time|text, later-drop|1',
   slashCommand: null,

@@ -114,7 +114,6 @@ export const unapp = defineCommand('unapp', {
 /** Lists the account's app passwords. */
 export const apps = defineQuery('apps', {
   syntax: 'apps',
-  sinceVersion: VERSION_WITH.loginSettings,
   forGuests: 'allowed',
   help: { coveredBy: 'app|name|code' },
   slashCommand: { usage: '/apps', line: 'apps', help: 'list your app passwords', helpPage: 'people' },

@@ -15,7 +15,6 @@ const MAX_ID_LENGTH = 200;
 
 export const signIns = defineQuery('sign-ins', {
   syntax: 'sign-ins',
-  sinceVersion: VERSION_WITH.signInLists,
   forGuests: 'allowed',
   help: 'list where you are signed in; end-sign-in|id signs one out',
   slashCommand: null,

@@ -1,8 +1,8 @@
 /*
  * To add a query (a read-only request that a node answers from its own state), copy this file:
- * 1. Its `sinceVersion` is the feature whose data it reads (`chat/version-table.ts`). A query changes
- *    nothing, so it needs no new version, but clients must expect that an older node does not know it. Set
- *    `slashCommand` to null, because the slash commands are frozen.
+ * 1. A query changes nothing, so it needs no new version, but clients must expect that an older node does not
+ *    know it. If it reads the data of a feature above the floor (`chat/version-table.ts`), name that as its
+ *    `feature`. Set `slashCommand` to null, because the slash commands are frozen.
  * 2. `answer` returns the reply's lines and its last line (a summary for people, `end` for clients), or a
  *    refusal from `state/result.ts`. `listAnswer` and `namesAnswer` build the usual lists, and `formatLazily`
  *    builds lines as the reader takes them.
@@ -15,16 +15,14 @@
  * 5. Test its answer, and add a line to `test/chat/all-queries.ts`. A new method of the views needs a call in
  *    the `view-calls.ts` of both `test/chat/privacy` and `test/chat/fairness`. A query with a cursor needs an
  *    entry in `test/chat/privacy/queries.ts`.
- * 6. At its release, which is at once if its version is released, add it to docs/reference/protocol.md and
- *    CHANGELOG.md, and a step to `test/end-to-end/worst-case`.
+ * 6. At its release, which is at once unless its feature is unreleased, add it to docs/reference/protocol.md
+ *    and CHANGELOG.md, and a step to `test/end-to-end/worst-case`.
  */
 import { counted, linesFor, defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /** Lists the pinned messages of a conversation. */
 export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {
   syntax: 'pins|with',
-  sinceVersion: VERSION_WITH.pins,
   forGuests: 'allowed',
   help: { coveredBy: 'pin|17' },
   slashCommand: {

@@ -3,7 +3,6 @@ import { SCAN_COMPLETE } from '../../state/budgets.ts';
 import { reactionFields, reactionLine } from '../../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../../views/query.ts';
 import { fault } from '../../schema/line.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest
@@ -25,7 +24,6 @@ export const reactions = defineQuery('reactions', {
       return fault('reactions takes a conversation and two messages, as in reactions|#room|17|116');
     return { conversation, between: { first, last } };
   },
-  sinceVersion: VERSION_WITH.repliesAndReactions,
   forGuests: 'allowed',
   help: { coveredBy: 'react|17|emoji' },
   slashCommand: {

@@ -1,10 +1,8 @@
 import { namesAnswer, defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /** Lists the users that the account has blocked. */
 export const blocked = defineQuery('blocked', {
   syntax: 'blocked',
-  sinceVersion: VERSION_WITH.blocks,
   forGuests: 'allowed',
   help: { coveredBy: 'block|name' },
   slashCommand: {

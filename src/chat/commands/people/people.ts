@@ -4,7 +4,6 @@ import { personLine } from '../../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../../views/query.ts';
 import { fault } from '../../schema/line.ts';
 import { foldForSearch } from '../../text/search-terms.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 interface PeopleQuery {
   /**
@@ -29,7 +28,6 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
       ? fault('people takes a part of a name, and a number to go on from, as in people|ann or people|ann|117')
       : { words: foldForSearch(search), after };
   },
-  sinceVersion: VERSION_WITH.profiles,
   forGuests: 'allowed',
   help: { coveredBy: 'profile|name|words' }, // No help row of its own: that of `profile` explains it.
   slashCommand: {

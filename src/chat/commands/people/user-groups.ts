@@ -112,7 +112,6 @@ function refuseNewUserGroup(state: ChatState, name: string): Decision<never> | n
 /** Lists all user groups with their members. */
 export const userGroups = defineQuery('user-groups', {
   syntax: 'user-groups',
-  sinceVersion: VERSION_WITH.userGroups,
   forGuests: 'allowed',
   help: { coveredBy: 'user-group|oncall|name|yes' },
   slashCommand: null,

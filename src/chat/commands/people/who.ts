@@ -1,6 +1,5 @@
 import { namesAnswer, defineQuery } from '../../views/query.ts';
 import { fault } from '../../schema/line.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists the users who are online. With `who|on` or `who|off`, it instead turns on or off the updates that
@@ -14,7 +13,6 @@ export const who = defineQuery<'who', { readonly watch: 'on' | 'off' | null }>('
       return fault('who stands alone, or is who|on to be told who comes and goes, and who|off');
     return { watch: typed };
   },
-  sinceVersion: VERSION_WITH.presence,
   forGuests: 'allowed',
   help: 'list who is online',
   slashCommand: { usage: '/who', line: 'who', help: 'list who is online', helpPage: 'people' },

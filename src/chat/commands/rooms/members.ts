@@ -1,11 +1,9 @@
 import { memberLine } from '../../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /** Lists the members of a room. */
 export const members = defineQuery<'members', { readonly room: string }>('members', {
   syntax: 'members|#room',
-  sinceVersion: VERSION_WITH.rooms,
   forGuests: 'allowed',
   help: 'list who is in a room; 3|#room|text says something there',
   slashCommand: {

@@ -1,6 +1,5 @@
 import { fieldIf } from '../../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists the users who are invited to a room but not in it yet. Room operators also see removed and banned
@@ -8,7 +7,6 @@ import { VERSION_WITH } from '../../version-table.ts';
  */
 export const outsiders = defineQuery<'outsiders', { readonly room: string }>('outsiders', {
   syntax: 'outsiders|#room',
-  sinceVersion: VERSION_WITH.ranks,
   forGuests: 'refused',
   help: null,
   slashCommand: {

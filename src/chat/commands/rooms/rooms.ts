@@ -1,7 +1,6 @@
 import { roomLine } from '../../views/format-lines.ts';
 import { lineReader } from '../../schema/line.ts';
 import { listAnswer, defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /** Lists the rooms that the account is in or may join. `rooms|#name` lists the one with that name. */
 export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
@@ -10,7 +9,6 @@ export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
     const syntax = rest?.startsWith('#') === true ? 'rooms|#room' : 'rooms';
     return lineReader(syntax)(rest);
   },
-  sinceVersion: VERSION_WITH.rooms,
   forGuests: 'allowed',
   help: { coveredBy: 'create|#room' },
   slashCommand: {

@@ -1,11 +1,9 @@
 import { hookLine } from '../../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../../views/query.ts';
-import { VERSION_WITH } from '../../version-table.ts';
 
 /** Lists the webhooks of a room. Only its members may see them. */
 export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
   syntax: 'hooks|#room',
-  sinceVersion: VERSION_WITH.webhooks,
   forGuests: 'refused',
   help: { coveredBy: 'hook|#room|name|code' },
   slashCommand: {
