@@ -1,17 +1,18 @@
 /*
  * The "rules" are the code that decides commands. Every replica must decide an old log in the same way, so
  * the rules have numbered versions (`version-table.ts`), and a released one never changes. This file builds
- * each version from the commands' declarations, and wraps each command's own rule in the shared checks: who
- * may send it, and that a client's numbered request takes effect only once.
+ * each version from the commands' declarations and the older rules in `past`. It wraps each command's own
+ * rule in the shared checks: who may send it, and that a client's numbered request takes effect only once.
  */
 
 import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
+import { OLDER_RULES } from './past/index.ts';
 import {
   changeNothing,
   refuse,
   sourceOf,
   type Command,
-  type Rule,
+  type AnyRule,
   type ClientRequest,
   type Decision,
   type CommandSource,
@@ -57,9 +58,8 @@ const UNREADABLE = changeNothing({ kind: 'unreadable' });
 export function rulesOfVersion(version: number): Rules {
   const deciders = new Map<string, Decide>();
   for (const command of LOGGED_COMMANDS as readonly unknown[] as readonly Command[]) {
-    // Use the command's newest rule that this version includes. A command of a later version has none.
-    const rule = command.rules.find(({ sinceVersion }) => sinceVersion <= version)?.decide;
-    if (rule === undefined) continue;
+    if (command.sinceVersion > version) continue;
+    const rule = ruleOf(command, version);
 
     // Only a command that needs no login can begin one.
     const maySignIn = version >= VERSION_WITH.secondFactors && command.sender === 'anyone';
@@ -74,6 +74,12 @@ export function rulesOfVersion(version: number): Rules {
     deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
 
+/** The command's rule in this version: the first that a later version replaced, or else the newest. */
+function ruleOf({ kind, decide }: Command, version: number): AnyRule {
+  const older = OLDER_RULES.find((it) => it.kind === kind && version < it.beforeVersion);
+  return older?.decide ?? decide;
+}
+
 /**
  * Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release
  * with only this version would.
@@ -85,12 +91,6 @@ function rejectNewerFields({ extensions }: Command, version: number, decide: Dec
   return (state, ref, request, body) =>
     newerFields.some(({ isUsedBy }) => isUsedBy(body)) ? UNREADABLE : decide(state, ref, request, body);
 }
-
-/**
- * A rule for any kind of sender. No value fits the type of its second argument, the caller, so
- * `withSenderChecks` passes that argument `as never`.
- */
-type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 
 /** Wraps a rule so that it logs nobody in without a second factor that is due. */
 const checkSignIns =

@@ -9,7 +9,8 @@ import { describe, expect, it } from 'vitest';
 import { COMMANDS, LOGGED_COMMANDS, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { slashCommandsOf } from '../../../src/chat/rules/slash-command.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
+import { FLOOR, NEWEST } from '../../../src/chat/version-table.ts';
+import { OLDER_RULES } from '../../../src/chat/past/index.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';
 import { SIGN_IN_FORMS } from '../../../src/chat/protocol/sign-in-forms.ts';
 import { LINE_KINDS } from '../../../src/chat/state/messages/message-codec.ts';
@@ -67,11 +68,21 @@ describe('command declarations', () => {
     expect(duplicates, `the next free code is ${Math.max(...codes) + 1}`).toEqual([]);
   });
 
-  it('list their rules newest first, with at most one for each version', () => {
-    for (const { kind, rules } of LOGGED_COMMANDS) {
-      const versions = rules.map(({ sinceVersion }) => sinceVersion);
-      expect(versions, kind).toEqual([...new Set(versions)].sort((a, b) => b - a));
+  it('have their older rules listed oldest first, each for at least one version', () => {
+    for (const { kind, sinceVersion } of LOGGED_COMMANDS) {
+      const replacedIn = OLDER_RULES.filter((it) => it.kind === kind).map((it) => it.beforeVersion);
+      const versions = [sinceVersion, ...replacedIn];
+      expect(versions, kind).toEqual([...new Set(versions)].sort((a, b) => a - b));
     }
+  });
+
+  it('have an error for each extension above the floor that users can type', () => {
+    const withoutError = COMMANDS.filter(({ extensions }) =>
+      extensions.some(
+        ({ sinceVersion, ifUnsupported }) => sinceVersion > FLOOR && ifUnsupported === undefined,
+      ),
+    );
+    expect(withoutError.map(({ kind }) => kind)).toEqual([]);
   });
 
   it.each(PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(

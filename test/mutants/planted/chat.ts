@@ -7,8 +7,8 @@ export const chatBugs: readonly Mutant[] = [
     origin: shippedBy('nomad', '#13725'),
     breaks: 'A message gets its timestamp from the local clock when it is applied, so replicas diverge.',
     file: 'src/chat/commands/messages/send.ts',
-    find: 'wallTimeMs, text, pushTo',
-    replace: 'wallTimeMs: Date.now(), text, pushTo',
+    find: 'clockUpdateFor(state, source.at.node, wallTimeMs)',
+    replace: 'clockUpdateFor(state, source.at.node, Date.now())',
   },
   {
     name: 'apply-takes-chances',

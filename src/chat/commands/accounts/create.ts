@@ -12,13 +12,7 @@ import {
 } from '../../rules/command.ts';
 import { refuseIfNoSpaceForAccount } from '../../rules/limits.ts';
 import { loginChanges } from '../../rules/logins.ts';
-import {
-  isMentionAllName,
-  newPerson,
-  refuseNewAccount,
-  signUpChanges,
-  type NewAccount,
-} from '../../rules/new-accounts.ts';
+import { isMentionAllName, newPerson, type NewAccount } from '../../rules/new-accounts.ts';
 import { optional, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -63,11 +57,8 @@ export const create = defineCommand('create', {
   sender: 'anyone',
   forGuests: 'allowed',
   extensions: FACTOR_EXTENSIONS,
-  rules: [
-    { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideCreate },
-    { sinceVersion: VERSION_WITH.registration, decide: createInVersion3 },
-    { sinceVersion: VERSION_WITH.accounts, decide: createBeforeVersion3 },
-  ],
+  sinceVersion: VERSION_WITH.accounts,
+  decide: decideCreate,
 
   syntax: '1|name|password',
   holdsSecret: true,
@@ -92,39 +83,3 @@ export const create = defineCommand('create', {
   // The cluster must learn when this connection closes, because the new account is logged in on it.
   bindsConnectionTo: 'login',
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** The name `all` is still allowed. */
-function createInVersion3(state: ChatState, source: CommandSource, account: NewAccount): Decision<never> {
-  const { registration } = state.people;
-  if (registration === 'invited') return refuse('invitation-needed', '');
-  if (registration === 'closed') return refuse('registration-closed', '');
-
-  const { name } = account;
-  const refusal = refuseNewAccount(state, name);
-  if (refusal !== null) return refusal;
-
-  return {
-    result: { kind: 'created', name },
-    changes: signUpChanges(state, source, account, newPerson(state)),
-  };
-}
-
-/** Registration is always open, and an account has no `Person` record. */
-function createBeforeVersion3(
-  state: ChatState,
-  source: CommandSource,
-  { name, passwordHash }: NewAccount,
-): Decision<never> {
-  const refusal = refuseNewAccount(state, name);
-  if (refusal !== null) return refusal;
-
-  return {
-    result: { kind: 'created', name },
-    changes: [
-      { kind: 'createAccount', name, passwordHash },
-      ...loginChanges(state, source, state.nextAccount),
-    ],
-  };
-}

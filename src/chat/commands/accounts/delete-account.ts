@@ -15,7 +15,7 @@ import { accountWithId } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
-interface DeleteAccount {
+export interface DeleteAccount {
   /** The account's name, followed by `123`. */
   readonly id: string;
 }
@@ -53,7 +53,7 @@ function decideDeleteAccount(
 }
 
 /** A direct message first waits in the mailbox. It is then in flight, until its arrival is confirmed. */
-function hasUnreadMessages(source: CommandSource, account: Readonly<Account>): boolean {
+export function hasUnreadMessages(source: CommandSource, account: Readonly<Account>): boolean {
   if (account.mailbox.size > 0) return true;
 
   const inFlight = account.outstanding;
@@ -81,10 +81,8 @@ export const deleteAccount = defineCommand('delete', {
   fields: { id: text },
   sender: 'anyone',
   forGuests: 'allowed',
-  rules: [
-    { sinceVersion: VERSION_WITH.bansWithoutLogin, decide: decideDeleteAccount },
-    { sinceVersion: VERSION_WITH.accounts, decide: deleteBeforeVersion4 },
-  ],
+  sinceVersion: VERSION_WITH.accounts,
+  decide: decideDeleteAccount,
 
   syntax: '5|id',
   help: 'delete your account',
@@ -99,25 +97,3 @@ export const deleteAccount = defineCommand('delete', {
   // Deleting an account does not subscribe the connection to the messages of rooms.
   scope: 'account',
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** There are no app passwords, and the node checks for a ban before it submits the command. */
-function deleteBeforeVersion4(
-  state: ChatState,
-  source: CommandSource,
-  { id }: DeleteAccount,
-): Decision<never> {
-  const account = accountWithId(state, id);
-  if (account === undefined) return changeNothing({ kind: 'no-account', id });
-  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
-  if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });
-
-  return {
-    result: { kind: 'deleted' },
-    changes: [
-      ...leaveSomeRooms(state, account),
-      { kind: 'deleteAccount', account: account.index, by: source.at },
-    ],
-  };
-}

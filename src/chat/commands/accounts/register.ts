@@ -32,7 +32,7 @@ import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
 
-interface Register extends NewAccount {
+export interface Register extends NewAccount {
   /** The digest of the invitation's code. */
   readonly invitation: string;
 }
@@ -98,7 +98,7 @@ function admitGuest(
   ];
 }
 
-const findValidInvitation = (state: ChatState, key: string): Invitation | undefined =>
+export const findValidInvitation = (state: ChatState, key: string): Invitation | undefined =>
   state.people.invitations
     .ascending()
     .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isInviterGone(state, it));
@@ -110,7 +110,7 @@ const findValidInvitation = (state: ChatState, key: string): Invitation | undefi
 const isInviterGone = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
   inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);
 
-function countUse(invitation: Invitation): Change {
+export function countUse(invitation: Invitation): Change {
   // An invitation for an email address has one use. It is dropped at once, so that the address is not kept.
   if (invitation.mail !== undefined) return { kind: 'dropInvitation', number: invitation.number };
   return { kind: 'setInvitation', invitation: { ...invitation, uses: invitation.uses - 1 } };
@@ -130,10 +130,8 @@ export const register = defineCommand('register', {
   sender: 'anyone',
   forGuests: 'allowed',
   extensions: FACTOR_EXTENSIONS,
-  rules: [
-    { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideRegister },
-    { sinceVersion: VERSION_WITH.registration, decide: registerInVersion3 },
-  ],
+  sinceVersion: VERSION_WITH.registration,
+  decide: decideRegister,
 
   syntax: 'register|code|name|password',
   holdsSecret: true,
@@ -151,22 +149,3 @@ export const register = defineCommand('register', {
   runsAlone: 'if-logged-in',
   bindsConnectionTo: 'login',
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** The name `all` is still allowed. */
-function registerInVersion3(state: ChatState, source: CommandSource, body: Register): Decision<never> {
-  if (state.people.registration === 'closed') return refuse('registration-closed', '');
-  const invitation = findValidInvitation(state, body.invitation);
-  if (invitation === undefined) return refuse('no-invitation', '');
-
-  const { name } = body;
-  const refusal = refuseNewAccount(state, name);
-  if (refusal !== null) return refusal;
-
-  const person = { ...newPerson(state), invitedBy: invitation.inviter };
-  return {
-    result: { kind: 'created', name },
-    changes: [...signUpChanges(state, source, body, person), countUse(invitation)],
-  };
-}

@@ -16,8 +16,8 @@ import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { findVisibleMessage } from '../messages/visible-message.ts';
 
-/** An account keeps this many muted threads, and before version 12 as many opened entries. */
-const MAX_MARKS = 200;
+/** An account keeps this many muted threads. */
+const MAX_MUTED = 200;
 
 /** Returns a parser for a message ID followed by one of `words`, as in `17|yes`. */
 export function messageAndWordParser(line: string, words: readonly string[], usage: string) {
@@ -36,12 +36,12 @@ const parseActivityRead = messageAndWordParser(
   'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
 );
 
-interface ActivityRead {
+export interface ActivityRead {
   readonly message: MessageId;
   readonly only: boolean;
 }
 
-type ReadDecision = Decision<'activity-opened' | 'activity-read'>;
+export type ReadDecision = Decision<'activity-opened' | 'activity-read'>;
 
 function decideActivityRead(
   state: ChatState,
@@ -67,10 +67,8 @@ export const activityRead = defineCommand('activity-read', {
   fields: { message, only: flag },
   sender: 'account',
   forGuests: 'allowed',
-  rules: [
-    { sinceVersion: VERSION_WITH.threadMarks, decide: decideActivityRead },
-    { sinceVersion: VERSION_WITH.activityMarks, decide: activityReadBeforeVersion12 },
-  ],
+  sinceVersion: VERSION_WITH.activityMarks,
+  decide: decideActivityRead,
 
   syntax: 'activity-read|17',
   parse(rest) {
@@ -153,7 +151,7 @@ export const mute = defineCommand('mute', {
     if (isRefusal(visible)) return visible;
 
     // Muting a followed thread unfollows it.
-    const muted = [...otherMuted, id].slice(-MAX_MARKS);
+    const muted = [...otherMuted, id].slice(-MAX_MUTED);
     return done('thread-muted', { subject }, [
       { kind: 'setActivityMarks', marks: { ...withoutFollow(marks, id), muted } },
     ]);
@@ -171,28 +169,3 @@ export const mute = defineCommand('mute', {
     'thread-unmuted': 'the thread of message {subject} is not muted',
   },
 });
-
-/** The rule of `activity-read` in versions 6 to 11. */
-function activityReadBeforeVersion12(
-  state: ChatState,
-  caller: Readonly<Account>,
-  { message: requested, only }: ActivityRead,
-): ReadDecision {
-  const marks = activityMarksOf(state, caller.index);
-
-  // A mark beyond the last message would hide future entries.
-  const id = messageId(Math.min(requested, state.messages.length));
-  const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
-
-  // Add the message to `opened`, unless its ID is beyond the last message. Then drop all entries that
-  // `readUpTo` covers, which without `only` includes this one.
-  const newlyOpened = id === requested ? [id] : [];
-  const opened = [...new Set([...marks.opened, ...newlyOpened])]
-    .filter((it) => it > readUpTo)
-    .sort((a, b) => a - b)
-    .slice(-MAX_MARKS);
-
-  return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
-    { kind: 'setActivityMarks', marks: { ...marks, readUpTo, opened } },
-  ]);
-}

@@ -10,7 +10,7 @@ import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { idOfName } from '../../text/account-ids.ts';
 
-interface Collect {
+export interface Collect {
   readonly id: string;
 }
 
@@ -23,7 +23,7 @@ function decideCollect(state: ChatState, source: CommandSource, { id }: Collect)
 }
 
 /** Returns the messages, and takes them out of the mailbox. */
-function collectMailbox(
+export function collectMailbox(
   state: ChatState,
   source: CommandSource,
   account: Readonly<Account>,
@@ -56,10 +56,8 @@ export const collect = defineCommand('collect', {
   fields: { id: text },
   sender: 'anyone',
   forGuests: 'allowed',
-  rules: [
-    { sinceVersion: VERSION_WITH.bansWithoutLogin, decide: decideCollect },
-    { sinceVersion: VERSION_WITH.mailboxes, decide: collectBeforeVersion4 },
-  ],
+  sinceVersion: VERSION_WITH.mailboxes,
+  decide: decideCollect,
 
   syntax: '4|id',
   help: 'read what came while you were away',
@@ -72,14 +70,3 @@ export const collect = defineCommand('collect', {
   scope: 'account',
   bindsConnectionTo: 'mail',
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** The node checks for a ban before it submits the command. */
-function collectBeforeVersion4(state: ChatState, source: CommandSource, { id }: Collect): Decision<never> {
-  const account = accountWithId(state, id);
-  if (account === undefined) return changeNothing({ kind: 'no-account', id });
-  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
-
-  return collectMailbox(state, source, account);
-}

@@ -73,10 +73,8 @@ export const login = defineCommand('login', {
     },
     UNSETTLED_EXTENSION,
   ],
-  rules: [
-    { sinceVersion: VERSION_WITH.people, decide: decideLogin },
-    { sinceVersion: VERSION_WITH.accounts, decide: loginBeforeVersion3 },
-  ],
+  sinceVersion: VERSION_WITH.accounts,
+  decide: decideLogin,
 
   syntax: '0|id|password',
   holdsSecret: true,
@@ -100,20 +98,3 @@ export const login = defineCommand('login', {
   // This replaces the connection's earlier login, and the cluster must learn when the connection closes.
   bindsConnectionTo: 'login',
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** A correct password is always enough, and the time of a login is not recorded. */
-function loginBeforeVersion3(state: ChatState, source: CommandSource, { id, proof }: Login): Decision<never> {
-  const account = accountWithId(state, id);
-  if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
-
-  const verdict = checkProof(account, proof);
-  if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
-  if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
-
-  return {
-    result: { kind: 'logged-in', name: account.name },
-    changes: loginChanges(state, source, account.index),
-  };
-}

@@ -15,16 +15,9 @@ import type { Account } from '../../state/records.ts';
 import { sees, viewerIn } from '../../views/visibility.ts';
 import { isText, type StoredLine } from '../../state/messages/message-codec.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import {
-  announce,
-  doneWithMessage,
-  findOwnMessage,
-  isThirdAuthor,
-  seesBeforeVersion4,
-  type OwnMessage,
-} from './own-message.ts';
+import { announce, doneWithMessage, findOwnMessage, isThirdAuthor, type OwnMessage } from './own-message.ts';
 
-interface DeleteMessage {
+export interface DeleteMessage {
   readonly message: MessageId;
 }
 
@@ -105,10 +98,15 @@ function deleteAsRoomOperator(
   ]);
 }
 
-const eraseText = (id: MessageId): Change => ({ kind: 'rewrite', message: id, newKind: 'deleted', text: '' });
+export const eraseText = (id: MessageId): Change => ({
+  kind: 'rewrite',
+  message: id,
+  newKind: 'deleted',
+  text: '',
+});
 
 /** Takes a direct message out of its recipient's mailbox, in case it still waits there. */
-function cancelDelivery(
+export function cancelDelivery(
   state: ChatState,
   caller: Readonly<Account>,
   { id, conversation }: OwnMessage,
@@ -120,7 +118,7 @@ function cancelDelivery(
   return [{ kind: 'removeFromMailbox', from: recipient.account, message: id }];
 }
 
-function unpinIfPinned(
+export function unpinIfPinned(
   state: ChatState,
   { id, conversation }: OwnMessage | ModeratedMessage,
 ): readonly Change[] {
@@ -134,11 +132,8 @@ export const deleteMessage = defineCommand('erase', {
   fields: { message },
   sender: 'account',
   forGuests: 'allowed',
-  rules: [
-    { sinceVersion: VERSION_WITH.deletionByOperators, decide: decideDeleteMessage },
-    { sinceVersion: VERSION_WITH.pins, decide: deleteInVersion4 },
-    { sinceVersion: VERSION_WITH.edits, decide: deleteBeforeVersion4 },
-  ],
+  sinceVersion: VERSION_WITH.edits,
+  decide: decideDeleteMessage,
 
   syntax: 'delete|17',
   help: { coveredBy: 'edit|17|text' },
@@ -151,38 +146,3 @@ export const deleteMessage = defineCommand('erase', {
   },
   replies: { deleted: 'you deleted message {subject}' },
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** Only the author can delete a message. */
-function deleteInVersion4(
-  state: ChatState,
-  caller: Readonly<Account>,
-  { message: id }: DeleteMessage,
-): Decision<'deleted'> {
-  const own = findOwnMessage(state, caller, id);
-  if (isRefusal(own)) return own;
-
-  return doneWithMessage(state, 'deleted', own, [
-    eraseText(id),
-    announce(state, caller, own, 'deletion'),
-    ...cancelDelivery(state, caller, own),
-    ...unpinIfPinned(state, own),
-  ]);
-}
-
-/** Only the author can delete a message, and there are no pins. */
-function deleteBeforeVersion4(
-  state: ChatState,
-  caller: Readonly<Account>,
-  { message: id }: DeleteMessage,
-): Decision<'deleted'> {
-  const own = findOwnMessage(state, caller, id, seesBeforeVersion4);
-  if (isRefusal(own)) return own;
-
-  return doneWithMessage(state, 'deleted', own, [
-    eraseText(id),
-    announce(state, caller, own, 'deletion'),
-    ...cancelDelivery(state, caller, own),
-  ]);
-}

@@ -13,16 +13,9 @@ import { isBlocked, otherSide } from '../../state/conversation.ts';
 import { MessageMetadata } from '../../state/message-metadata.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import {
-  announce,
-  doneWithMessage,
-  findOwnMessage,
-  isThirdAuthor,
-  seesBeforeVersion4,
-  type OwnMessage,
-} from './own-message.ts';
+import { announce, doneWithMessage, findOwnMessage, isThirdAuthor, type OwnMessage } from './own-message.ts';
 
-interface Edit {
+export interface Edit {
   readonly message: MessageId;
   readonly text: string;
 }
@@ -46,7 +39,7 @@ function decideEdit(
 }
 
 /** An edit shows others a new text, so the caller must still have the right to write to them. */
-function refuseIfCannotWrite(
+export function refuseIfCannotWrite(
   state: ChatState,
   caller: Readonly<Account>,
   { conversation }: OwnMessage,
@@ -62,7 +55,7 @@ function refuseIfCannotWrite(
 }
 
 /** Replaces the text, and marks the message as edited. A notice stays one, so that bots don't answer it. */
-function replaceText({ id, isNotice }: OwnMessage, newText: string): Change {
+export function replaceText({ id, isNotice }: OwnMessage, newText: string): Change {
   return { kind: 'rewrite', message: id, newKind: isNotice ? 'notice' : 'edited', text: newText };
 }
 
@@ -83,10 +76,8 @@ export const edit = defineCommand('edit', {
   sender: 'account',
   forGuests: 'allowed',
   needsSpaceFor: 'line',
-  rules: [
-    { sinceVersion: VERSION_WITH.messageMetadata, decide: decideEdit },
-    { sinceVersion: VERSION_WITH.edits, decide: editBeforeVersion4 },
-  ],
+  sinceVersion: VERSION_WITH.edits,
+  decide: decideEdit,
 
   syntax: 'edit|17|text',
   help: 'change a message that you sent, by its number; delete|17',
@@ -99,22 +90,3 @@ export const edit = defineCommand('edit', {
   },
   replies: { edited: 'you changed message {subject}' },
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** Messages have no metadata. */
-function editBeforeVersion4(
-  state: ChatState,
-  caller: Readonly<Account>,
-  { message: id, text: newText }: Edit,
-): Decision<'edited'> {
-  const own = findOwnMessage(state, caller, id, seesBeforeVersion4);
-  if (isRefusal(own)) return own;
-  const refusal = refuseIfCannotWrite(state, caller, own);
-  if (refusal !== null) return refusal;
-
-  return doneWithMessage(state, 'edited', own, [
-    replaceText(own, newText),
-    announce(state, caller, own, 'edit'),
-  ]);
-}

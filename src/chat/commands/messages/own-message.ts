@@ -4,19 +4,12 @@
  * text.
  */
 
-import { NO_MESSAGE, type AccountIndex, type MessageId } from '../../ids.ts';
+import type { AccountIndex, MessageId } from '../../ids.ts';
 import { refuse, done, type Decision } from '../../rules/command.ts';
 import type { Change } from '../../state/changes/change.ts';
 import { timeOfLine } from '../../state/changes/lines.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import {
-  blocksOf,
-  isHidden,
-  memberOf,
-  otherSide,
-  sideOf,
-  type Conversation,
-} from '../../state/conversation.ts';
+import { memberOf, otherSide, sideOf, type Conversation } from '../../state/conversation.ts';
 import { isText } from '../../state/messages/message-codec.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -101,32 +94,3 @@ export const isThirdAuthor = (
   author: AccountIndex,
 ): boolean =>
   rules >= VERSION_WITH.editsInPlace && conversation.kind === 'pair' && sideOf(conversation, author) === null;
-
-/**
- * Whether the account may read this line, under versions 1 to 3 of the rules. It selects the refusal for
- * changing another user's message. Replicas have stored results that depend on it, so it must not change. The
- * views decide separately what users are shown.
- */
-export function seesBeforeVersion4(
-  state: ChatState,
-  { index: account }: Readonly<Account>,
-  id: MessageId,
-): boolean {
-  const line = state.messages.lineHead(id);
-  const conversation = line === undefined ? undefined : state.conversations.table.get(line.conversation);
-  if (line === undefined || conversation === undefined) return false;
-
-  // An edit event is hidden once the message that it is about is gone.
-  if (
-    line.kind === 'edit' &&
-    (line.about === NO_MESSAGE || state.messages.lineHead(line.about) === undefined)
-  )
-    return false;
-
-  if (conversation.kind === 'pair')
-    return conversation.first.account === account || conversation.second.account === account;
-
-  const membership = memberOf(conversation, account);
-  if (membership === null || (conversation.shows === 'joining' && id < membership.since)) return false;
-  return !isHidden(blocksOf(state, account), line.sender, id);
-}

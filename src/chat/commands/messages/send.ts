@@ -33,7 +33,7 @@ import type { ChatResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { findKnown } from '../../state/guests.ts';
 
-interface Send {
+export interface Send {
   /** A name, an account ID, or a room. */
   readonly to: string;
   /** The wall-clock time of the node that received the command. It only affects the times that users see. */
@@ -101,6 +101,7 @@ export function sendToRoom(
 ): Decision<'said'> {
   const full = refuseIfNoSpaceForLine(state);
   if (full !== null) return full;
+
   const room = roomToWriteIn(state, sender, roomName);
   if (isRefusal(room)) return room;
 
@@ -110,7 +111,7 @@ export function sendToRoom(
 }
 
 /** Tells the sender of a direct message its ID and time, and whether the recipient is online. */
-function sentResult(
+export function sentResult(
   state: ChatState,
   sender: Readonly<Account>,
   recipient: Readonly<Account>,
@@ -139,16 +140,10 @@ export const send = defineCommand('send', {
   sender: 'account',
   forGuests: 'allowed',
   extensions: SEEN_EXTENSION,
-  rules: [
-    {
-      sinceVersion: VERSION_WITH.crossedPosts,
-      decide: (state, sender, body, source) =>
-        readingOnlySeen(state, body.seenUpTo, decideSend(state, sender, body, source)),
-    },
-    { sinceVersion: VERSION_WITH.quotas, decide: decideSend },
-    { sinceVersion: VERSION_WITH.conversations, decide: sendInVersion2 },
-    { sinceVersion: VERSION_WITH.mailboxes, decide: sendInVersion1 },
-  ],
+  sinceVersion: VERSION_WITH.mailboxes,
+  // With the prefix `seen`, sending marks as read only what the sender has seen.
+  decide: (state, sender, body, source) =>
+    readingOnlySeen(state, body.seenUpTo, decideSend(state, sender, body, source)),
 
   syntax: '3|name|text',
   parse(rest): Fault | ({ readonly to: string; readonly text: string } & Seen) {
@@ -170,56 +165,3 @@ export const send = defineCommand('send', {
   },
   replies: { said: 'sent to {subject}' },
 });
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** There are no quotas, and no webhooks. */
-function sendInVersion2(
-  state: ChatState,
-  sender: Readonly<Account>,
-  { to, wallTimeMs, text }: Send,
-  source: CommandSource,
-): Decision<'said'> {
-  const clockUpdate = clockUpdateFor(state, source.at.node, wallTimeMs);
-  if (to.startsWith('#')) return sendToRoom(state, sender, to, text, clockUpdate);
-
-  const recipient = findKnown(state, sender.index, to);
-  if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
-  if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
-  const full = refuseIfMailboxFull(state, recipient) ?? refuseIfNoSpaceForLine(state);
-  if (full !== null) return full;
-
-  const pushTo = onlineConnection(state, recipient)?.ref ?? null;
-  const line = { kind: 'text', sender: sender.index, from: sender.name, about: NOT_A_REPLY, text } as const;
-  return {
-    result: sentResult(state, sender, recipient, pushTo, clockUpdate),
-    changes: afterClockUpdate(clockUpdate, { kind: 'sendDirect', to: recipient.index, line, pushTo }),
-  };
-}
-
-/** There are no rooms, and there is no history: a message is removed once it has arrived. */
-function sendInVersion1(
-  state: ChatState,
-  sender: Readonly<Account>,
-  { to, wallTimeMs, text }: Send,
-): Decision<never> {
-  const recipient = findKnown(state, sender.index, to);
-  if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
-  const full = refuseIfMailboxFull(state, recipient) ?? refuseIfNoSpaceForLine(state);
-  if (full !== null) return full;
-
-  const pushTo = onlineConnection(state, recipient)?.ref ?? null;
-  return {
-    result: {
-      kind: 'sent',
-      id: state.nextMessage,
-      sender: sender.name,
-      recipient: recipient.name,
-      wallTimeMs,
-      state: pushTo === null ? 'kept' : 'pushed',
-    },
-    changes: [
-      { kind: 'storeMessage', account: recipient.index, from: sender.name, wallTimeMs, text, pushTo },
-    ],
-  };
-}

@@ -19,10 +19,8 @@ export const leave = defineCommand('leave', {
   fields: { room: text },
   sender: 'account',
   forGuests: 'allowed',
-  rules: [
-    { sinceVersion: VERSION_WITH.declinedInvitations, decide: leaveOrDecline },
-    { sinceVersion: VERSION_WITH.rooms, decide: leaveRoom },
-  ],
+  sinceVersion: VERSION_WITH.rooms,
+  decide: leaveOrDecline,
 
   syntax: 'leave|#room',
   help: { coveredBy: 'create|#room' },
@@ -52,7 +50,7 @@ function leaveOrDecline(
   ]);
 }
 
-function leaveRoom(
+export function leaveRoom(
   state: ChatState,
   caller: Readonly<Account>,
   { room: name }: { readonly room: string },

@@ -1,5 +1,5 @@
 import { defineCommand, isRefusal, type Decision } from '../../rules/command.ts';
-import { doneInRoom, memberForOwner, memberToRemove, removeMember } from '../../rules/rooms.ts';
+import { doneInRoom, memberToRemove, removeMember } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { Room } from '../../state/conversation.ts';
@@ -15,10 +15,8 @@ export const remove = defineCommand('remove', {
   fields: { room: text, name: text },
   sender: 'account',
   forGuests: 'refused',
-  rules: [
-    { sinceVersion: VERSION_WITH.ranks, decide: decideRemove },
-    { sinceVersion: VERSION_WITH.rooms, decide: removeBeforeVersion4 },
-  ],
+  sinceVersion: VERSION_WITH.rooms,
+  decide: decideRemove,
 
   syntax: 'remove|#room|name',
   help: { coveredBy: 'topic|#room|text' },
@@ -31,7 +29,7 @@ export const remove = defineCommand('remove', {
   replies: { removed: 'you removed {name} from {subject}' },
 });
 
-interface Remove {
+export interface Remove {
   readonly room: string;
   readonly name: string;
 }
@@ -41,7 +39,7 @@ function decideRemove(state: ChatState, caller: Readonly<Account>, body: Remove)
   return isRefusal(found) ? found : removeAndBar(state, caller, found.room, found.person);
 }
 
-function removeAndBar(
+export function removeAndBar(
   state: ChatState,
   caller: Readonly<Account>,
   room: Readonly<Room>,
@@ -49,16 +47,4 @@ function removeAndBar(
 ): Decision<'removed'> {
   const changes = removeMember(state, room, caller, person, { kind: 'barred' });
   return doneInRoom(state, room.index, 'removed', room.name, person.name, changes);
-}
-
-/* Older rules, for old logs and for clusters that have not upgraded. */
-
-/** Only the owner removes members, and may also remove themselves. */
-function removeBeforeVersion4(
-  state: ChatState,
-  caller: Readonly<Account>,
-  body: Remove,
-): Decision<'removed'> {
-  const found = memberForOwner(state, caller, body);
-  return isRefusal(found) ? found : removeAndBar(state, caller, found.room, found.person);
 }

@@ -32,9 +32,10 @@
  * `test/chat/commands/released-commands.ts`, and a step to `test/end-to-end/worst-case`.
  *
  * To change a released command:
- * - Declare a new option or field in its `extensions`, as `commands/rooms/rank.ts` does.
- * - Put a new rule first in its list of `rules`, and move the replaced one to the end of the file, as
- *   `commands/accounts/create.ts` does. The helpers that older rules call must keep their behavior too.
+ * - Declare a new option or field in its `extensions`, as `commands/rooms/rank.ts` does. If users can type
+ *   it, add `ifUnsupported`, the error of a cluster that has not upgraded yet.
+ * - Before you change its rule, copy the released one to `past`, and list it in `past/index.ts`. The helpers
+ *   that older rules call must keep their behavior too.
  */
 import { defineCommand, isRefusal, refuse } from '../../rules/command.ts';
 import { doneInRoom, roomLine, roomOfMember, refusePosting } from '../../rules/rooms.ts';

@@ -1,0 +1,26 @@
+import { hasUnreadMessages, type DeleteAccount } from '../commands/accounts/delete-account.ts';
+import { leaveSomeRooms } from '../rules/departures.ts';
+import { changeNothing, type Decision, type CommandSource } from '../rules/command.ts';
+import { mayUse } from '../rules/logins.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { accountWithId } from '../state/people.ts';
+
+/** There are no app passwords, and the node checks for a ban before it submits the command. */
+export function deleteAccountBeforeVersion4(
+  state: ChatState,
+  source: CommandSource,
+  { id }: DeleteAccount,
+): Decision<never> {
+  const account = accountWithId(state, id);
+  if (account === undefined) return changeNothing({ kind: 'no-account', id });
+  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
+  if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });
+
+  return {
+    result: { kind: 'deleted' },
+    changes: [
+      ...leaveSomeRooms(state, account),
+      { kind: 'deleteAccount', account: account.index, by: source.at },
+    ],
+  };
+}
