@@ -24,11 +24,8 @@ export function oversizeReason(
 /**
  * The size of the largest upload that can be used. A larger one would only fill its sender's space for unsent
  * uploads. A profile picture is in no message, so it may exceed the limit for messages.
- * @param limits undefined while the cluster's rules have no files.
  */
-export function maxUploadBytes(limits: FileLimits | undefined): number {
-  if (limits === undefined) return 0;
-
+export function maxUploadBytes(limits: FileLimits): number {
   const maxMessageBytes = Math.min(limits.inAll, limits.ofSender);
   return Math.min(limits.file, Math.max(maxMessageBytes, MAX_PICTURE_BYTES));
 }

@@ -22,8 +22,8 @@ interface Deletion {
 /**
  * The IDs of the uploaded files that were deleted within the last day (`KEEP_UNREFERENCED_MS`). Without this
  * list, an old upload ticket (a signed permission to upload under an ID) or a leftover copy could restore a
- * deleted file. The replicated state has no such IDs before version 7 of the chat's rules, and never those of
- * imports. So each node keeps its own list on disk, with one `ID TIME` line each.
+ * deleted file. The replicated state lacks the IDs of imported files, so each node keeps its own list on
+ * disk, with one `ID TIME` line each.
  */
 export class DeletedFiles {
   readonly #folder: FileFolder;

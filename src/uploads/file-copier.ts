@@ -26,10 +26,7 @@ export interface FileStoreOptions {
   readonly folder: FileFolder;
   readonly peers: FilePeers;
   readonly clock: FileClock;
-  /**
-   * Returns the files that messages refer to. Null until the cluster is upgraded to a version that supports
-   * files.
-   */
+  /** Returns the files that messages refer to. Null until the node has a replica. */
   readonly referencedFiles: () => ReferencedFiles | null;
   readonly members: () => readonly FileMember[];
   /** Whether this node has applied everything that the log held when it started. */

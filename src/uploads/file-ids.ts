@@ -5,8 +5,8 @@
  *
  *     16 random digits | 8 digits that mark the ID as bound | 8 digits that depend on the code
  *
- * The mark tells it from a random ID, which a node of an earlier release issues. Both tags are signatures, so
- * the whole ID is as hard to guess as a random one.
+ * The mark tells it from a random ID, which an upload from an earlier release may have. Both tags are
+ * signatures, so the whole ID is as hard to guess as a random one.
  */
 
 import { createHmac, randomBytes } from 'node:crypto';

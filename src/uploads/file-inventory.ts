@@ -18,11 +18,11 @@ export interface Inventory {
   readonly arriving: ReadonlyMap<string, number>;
   /**
    * The held files whose checksums are not verified yet, and how much of each is left to read. Undefined if
-   * the node was not asked to verify them, or if its release cannot.
+   * the node was not asked to verify them.
    */
   readonly unverified?: ReadonlyMap<string, number> | undefined;
-  /** Files of which the node has seen that no member has an intact copy. Releases before 0.8.1 omit this. */
-  readonly beyondRepair?: readonly string[] | undefined;
+  /** Files of which the node has seen that no member has an intact copy. */
+  readonly beyondRepair: readonly string[];
   /** Why the node has recently failed to fetch or verify a file; null if it has not. */
   readonly problem: string | null;
 }

@@ -42,7 +42,7 @@ export function assessRemoval(
 ): RemovalRisk {
   const majority = Math.floor(voters.length / 2) + 1;
   const reachable = [...inventories.keys()];
-  const lost = new Set([...inventories.values()].flatMap(({ beyondRepair = [] }) => beyondRepair));
+  const lost = new Set([...inventories.values()].flatMap(({ beyondRepair }) => beyondRepair));
   const risk = {
     files: 0,
     missingBytes: 0,

@@ -27,8 +27,8 @@ export interface Upload extends FileInfo {
   /** The uploader's account number. Only that account may send the file. */
   readonly account: number;
   /**
-   * The cluster time at which its upload ticket was issued. Tickets of imports lack it, and so do those from
-   * before version 7 of the chat's rules.
+   * The cluster time at which its upload ticket was issued. Tickets of imports lack it, and so do the uploads
+   * that a node stored before version 7 of the chat's rules.
    */
   readonly clusterMs?: number | undefined;
 }
@@ -139,7 +139,7 @@ export interface Uploader {
   readonly creator: number | null;
   /**
    * Identifies the share of all the creator's webhooks, and differs from every account. Missing if there is
-   * no creator, or the rules have no such shares yet.
+   * no creator.
    */
   readonly share?: number;
   /** Null unless it is a webhook's bot. */
@@ -154,7 +154,7 @@ export interface ReferencedFiles {
   sentMs(id: string): number;
   /** Whether the chat's rules refuse this upload ticket, because its file was sent or may have been. */
   isSpent(id: string, account: number, clusterMs: number): boolean;
-  /** The cluster time of the applied log. Undefined while the rules do not check upload tickets. */
+  /** The cluster time of the applied log. */
   readonly ticketClusterMs?: number | undefined;
   /** Without it, every account counts as an ordinary user. */
   uploader?(account: number): Uploader;

@@ -53,6 +53,7 @@ function guardOf(
           held: new Map(Array.from(ids, (id) => [id, 10])),
           arriving: new Map([['b', 4]]),
           unverified: new Map(Array.from(world.unverified, (id) => [id, 10])),
+          beyondRepair: [],
           problem: null,
         };
       },

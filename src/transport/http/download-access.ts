@@ -5,7 +5,7 @@ import type { FileViews } from '../../chat/views/file-views.ts';
 import { isSignedByLogin } from '../file-keys.ts';
 
 export interface DownloadAccessSource {
-  readonly views: () => FileViews | null;
+  readonly views: () => FileViews;
   /**
    * What a download needs now; `link` if absent. It is `unknown` while a node that may need logins has not
    * caught up since its start, and on a removed node. Its replica may then still have logins that have
@@ -27,11 +27,11 @@ export function downloadAccess(
   if (needed === 'link' || source.isFromOperator(request)) return 'allowed';
 
   const views = source.views();
-  if (views?.isProfilePicture(id) === true) return 'allowed';
+  if (views.isProfilePicture(id)) return 'allowed';
   if (needed === 'unknown') return 'unknown';
 
   const query = request.query as Readonly<Record<string, unknown>>;
-  return views !== null && isSignedByLogin(views, id, query) ? 'allowed' : 'needs-login';
+  return isSignedByLogin(views, id, query) ? 'allowed' : 'needs-login';
 }
 
 /**

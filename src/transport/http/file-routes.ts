@@ -46,11 +46,8 @@ import { admits } from './admin/admin-guard.ts';
 /** What the file routes need from the node. */
 export interface FileRouteSource extends DownloadAccessSource {
   readonly store: FileStore;
-  /**
-   * Read-only access to the files' metadata; null until the cluster is upgraded to version 4 of the chat
-   * rules, which introduced files.
-   */
-  readonly views: () => FileViews | null;
+  /** Read-only access to the files' metadata. */
+  readonly views: () => FileViews;
   /**
    * Whether an account may still upload. An upload ticket is valid for hours, so the account may have been
    * closed since it was issued.
@@ -154,7 +151,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
   });
 
   // Lists all files, for backups.
-  app.get('/files', admits('operators'), () => [...(source.views()?.all() ?? [])]);
+  app.get('/files', admits('operators'), () => [...source.views().all()]);
 
   app.get<FileInPath>('/files/:id/:name', admits('anyone'), (request, reply) =>
     serveDownload(request, reply, source, untilCurrent),
@@ -244,8 +241,8 @@ function findFile(
 ): StoredFile | null {
   const { id } = request.params;
   // To clients, an abandoned room is gone with its files. A backup still needs them.
-  if (views()?.isInAbandonedRoom(id) === true && !isFromOperator(request)) return null;
-  return views()?.find(id) ?? null;
+  if (views().isInAbandonedRoom(id) && !isFromOperator(request)) return null;
+  return views().find(id);
 }
 
 const refuseUnknownFile = (reply: FastifyReply): FastifyReply =>
@@ -362,7 +359,7 @@ async function receiveUpload(
   source: FileRouteSource,
 ): Promise<unknown> {
   const { ticket = '', name = '' } = request.query as Readonly<Record<string, unknown>>;
-  const maxBytes = source.views()?.limits.file ?? 0;
+  const maxBytes = source.views().limits.file;
   // How far the request got, which decides the cleanup after an error. `hasBegun`: the reading of its body
   // has begun. `hasFile`: a file was found in the body.
   let hasBegun = false;
@@ -423,8 +420,8 @@ export async function storeUpload(
   { ticket, expectedBytes, readFile }: IncomingFile,
 ): Promise<Upload> {
   const views = source.views();
-  const permit = views === null ? null : verifyUploadTicket(views, ticket, source.store.clock.dateMs());
-  if (views === null || permit === null)
+  const permit = verifyUploadTicket(views, ticket, source.store.clock.dateMs());
+  if (permit === null)
     throw new UploadRefusal(
       401,
       'no-ticket',
@@ -494,11 +491,11 @@ function closeSignalOf(socket: Socket): AbortSignal {
 
 /** @throws {UploadRefusal} if the chat would refuse a message with a file of this size. */
 async function requireSpace(source: UploadSource, account: number, bytes: number): Promise<void> {
-  if (!source.views()?.refusalOfUpload(account, bytes)) return;
+  if (!source.views().refusalOfUpload(account, bytes)) return;
 
   // This node may not know yet of a raised limit, or of deleted files.
   await source.untilCurrent?.();
-  const refusal = source.views()?.refuseUpload(account, bytes) ?? null;
+  const refusal = source.views().refuseUpload(account, bytes);
   if (refusal === null) return;
   const reason = withoutBrackets(conversationReply(refusal).text);
   throw new UploadRefusal(STATUS_BY_FAULT.full, 'limit-reached', `Nothing was uploaded: ${reason}.`);
@@ -625,7 +622,7 @@ interface UploadTicket {
   /** The number of the account that may upload. */
   readonly account: number;
   readonly untilMs: number;
-  /** The cluster time of its issue, which the rules check from version 7 on. */
+  /** The cluster time of its issue, which the rules check. The tickets of imports lack it. */
   readonly clusterMs?: number | undefined;
 }
 

@@ -473,7 +473,7 @@ function addServiceRoutes(
 function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
   const { admin, nodes = () => [], directNodes = nodes, restartCommand = null } = options;
   addWebRoutes(app, createSiteLoader(), (request) => {
-    const people = admin.people?.views();
+    const people = admin.people.views();
     const openAccounts = options.openAccounts?.();
     const sender = senderOf(request.raw);
     const isLocal = options.reach?.() === 'loopback' && !sender.isThroughProxy;
@@ -487,15 +487,15 @@ function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
       isClusterHidden: hidesCluster && isFromOutside(request.raw),
       // The command names folders of this machine, and is of no use elsewhere.
       restartCommand: sender.isOwnMachine && !sender.isThroughProxy ? restartCommand : null,
-      registration: options.isSignUpPending?.() === true ? 'invited' : (people?.registration ?? 'open'),
-      mayUsersInvite: people?.mayUsersInvite === true,
-      providerName: people?.provider?.name ?? null,
-      mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',
-      teamName: people?.teamName ?? '',
+      registration: options.isSignUpPending?.() === true ? 'invited' : people.registration,
+      mayUsersInvite: people.mayUsersInvite,
+      providerName: people.provider?.name ?? null,
+      mail: people.mailServer === null ? 'none' : 'sent',
+      teamName: people.teamName,
       isPasswordOptional: openAccounts === 'everywhere' || (openAccounts === 'loopback' && isLocal),
-      isSsoRequired: people?.isSsoRequired === true,
-      isSsoRequiredOfAll: people?.access.isSsoRequiredOfAll === true,
-      loginDays: people?.access.loginDays ?? 0,
+      isSsoRequired: people.isSsoRequired,
+      isSsoRequiredOfAll: people.access.isSsoRequiredOfAll,
+      loginDays: people.access.loginDays,
     };
   });
 }

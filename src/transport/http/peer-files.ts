@@ -44,10 +44,10 @@ import { SocketSlots } from '../socket-slots.ts';
 const CLUSTER_HEADER = 'conclave-cluster';
 /**
  * Names the node that a request is for. A successor may have the address of the node that it replaces, and
- * must not answer in its name. Releases before 0.8.1 neither send nor check this.
+ * must not answer in its name.
  */
 const NODE_HEADER = 'conclave-node';
-/** Carries the `InventoryCheck`. Releases before 0.8.1 ignore it. */
+/** Carries the `InventoryCheck`. */
 const CHECK_HEADER = 'conclave-check';
 /** Carries a file's metadata, as a trailer if that is only known at the end. */
 const UPLOAD_HEADER = 'conclave-upload';
@@ -67,7 +67,7 @@ const InventoryBody = z.object({
   held: Sizes,
   arriving: Sizes,
   unverified: Sizes.optional(),
-  beyondRepair: z.array(z.string()).optional(),
+  beyondRepair: z.array(z.string()),
   problem: z.string().nullable(),
 });
 /**
@@ -133,7 +133,7 @@ export class PeerFilesServer {
     if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return respond(response, 403);
 
     const addressee = request.headers[NODE_HEADER];
-    if (addressee !== undefined && this.#self !== undefined && addressee !== encodeURIComponent(this.#self))
+    if (this.#self !== undefined && addressee !== encodeURIComponent(this.#self))
       return respond(response, 421);
 
     const path = request.url ?? '';

@@ -93,7 +93,7 @@ export class AbandonedAccounts {
     if (credential === undefined || credential.passwordHash !== null) return null;
 
     // While a ban or a setting shuts the account out, its deletion would be refused at every scan.
-    if (this.#chat.people()?.access.refusalOfPassword(credential.account)) return null;
-    return this.#chat.conversations()?.isOnline(credential.account) === false ? credential.account : null;
+    if (this.#chat.people().access.refusalOfPassword(credential.account)) return null;
+    return this.#chat.conversations().isOnline(credential.account) ? null : credential.account;
   }
 }

@@ -22,7 +22,7 @@ const IRC_TEXTS: Readonly<Partial<Record<Reason, (subject: string) => string>>> 
     `nobody can change the group conversation ${room}: start another with /msg ChanServ TALK nick nick`,
   'talk-of-two': (nick) =>
     `a group conversation needs at least three people: for one, type /msg ${nick === '' ? 'nick' : nick}`,
-  // This server sends only commands that exist, so the cluster runs older rules that lack this one.
+  // This server sends only commands that exist, so the cluster has not been upgraded to this one yet.
   'no-command': () => 'this needs a cluster upgrade: ask an operator',
 };
 

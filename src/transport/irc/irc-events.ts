@@ -11,22 +11,22 @@ import { raiseReadMark } from './read-marks.ts';
 export const TEMPORARY_CONNECTED = 'guest';
 
 const text = z.string().max(1_000);
-/** A number that nodes before 0.7.1 do not send: the index of an account or a room, or the ID of a line. */
-const optionalId = z.number().optional();
-const person = { name: text, account: optionalId, user: text, realName: text };
+/** The index of an account or a room, or the ID of a line. */
+const id = z.number();
+const person = { name: text, account: id, user: text, realName: text };
 const IrcEventSchema = z.discriminatedUnion('kind', [
   /**
    * The reason (`why`) for an upcoming action, such as a kick. `deed` is the key of that action; nodes of
    * other releases depend on this field name. The reason is empty if none was given. `after` is the newest
    * line before the action.
    */
-  z.object({ kind: z.literal('why'), deed: text, why: text, after: optionalId }),
+  z.object({ kind: z.literal('why'), deed: text, why: text, after: id }),
   /** A temporary account has connected, or has left (`gone`). */
   z.object({ kind: z.literal(TEMPORARY_CONNECTED), ...person }),
   z.object({ kind: z.literal('gone'), ...person, why: text }),
   /** An account's client has quit. */
   z.object({ kind: z.literal('quit'), ...person, why: text }),
-  z.object({ kind: z.literal('invited'), by: text, name: text, room: text, roomIndex: optionalId }),
+  z.object({ kind: z.literal('invited'), by: text, name: text, room: text, roomIndex: id }),
   /** A temporary account has got a password. */
   z.object({ kind: z.literal('account'), name: text }),
   /** A user has read a conversation up to this time. */

@@ -1,6 +1,6 @@
 import { BoundedCache } from '../../base/caches.ts';
 import { MIB } from '../../base/units.ts';
-import { NO_MESSAGE, type AccountIndex } from '../../chat/ids.ts';
+import type { AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { IrcContext } from './irc-context.ts';
 
@@ -10,8 +10,8 @@ import type { IrcContext } from './irc-context.ts';
  */
 export interface TemporaryAccount {
   readonly name: string;
-  /** The account's index, as another account can take the name. Nodes before 0.7.1 do not send it. */
-  readonly account?: number | undefined;
+  /** The account's index, as another account can take the name. */
+  readonly account: number;
   readonly user: string;
   readonly realName: string;
 }
@@ -82,7 +82,7 @@ export class IrcRecords {
 
   /** Records that an account's client has quit. */
   quit(person: Departure): void {
-    if (person.account !== undefined) this.#quits.set(person.account, structuredClone(person));
+    this.#quits.set(person.account, structuredClone(person));
   }
 
   /**
@@ -90,7 +90,7 @@ export class IrcRecords {
    * @param after the ID of the newest line so far.
    * @returns whether anything changed, so that other nodes must be notified.
    */
-  setReason(key: string, why: string, atMs: number, after = NO_MESSAGE): boolean {
+  setReason(key: string, why: string, atMs: number, after: number): boolean {
     if (why === '') return this.#reasons.delete(key);
     this.#reasons.set(key, { why: structuredClone(why), atMs, after });
     return true;
@@ -131,8 +131,5 @@ export function temporaryAccountNamed(
   if (temporary === undefined) return undefined;
 
   const owner = chat.credentialById(idOfName(name));
-  // Without an index, any account that has no password may be this one.
-  const isCurrent =
-    temporary.account === undefined ? owner?.passwordHash === null : owner?.account === temporary.account;
-  return isCurrent ? temporary : undefined;
+  return owner?.account === temporary.account ? temporary : undefined;
 }

@@ -215,7 +215,7 @@ export class IrcServer {
   #tick(): void {
     const { clock, counts, chat } = this.#parts.context;
     const nowMs = clock.nowMs();
-    counts.recordOnline(chat.conversations()?.onlineCount ?? 0);
+    counts.recordOnline(chat.conversations().onlineCount);
 
     for (const connection of this.#connections)
       if (connection.tick(nowMs) === 'stalled') this.#drop(connection);

@@ -20,9 +20,8 @@ export class LocalClients {
   /** Notifies the room's members that have `invite-notify`. */
   notifyInvited({ by, name, room, roomIndex }: Omit<Extract<IrcEvent, { kind: 'invited' }>, 'kind'>): void {
     for (const session of this.#othersWith('invite-notify', by)) {
-      // A slow client may still be in an earlier room of this name. Nodes before 0.7.1 send only the name.
-      const joined = session.rooms.indexOf(room);
-      const hasJoined = joined !== undefined && (roomIndex === undefined || roomIndex === joined);
+      // A slow client may still be in an earlier room of this name.
+      const hasJoined = session.rooms.indexOf(room) === roomIndex;
 
       // The client's rooms lag behind the chat, so its user may have left or been removed since.
       const isMember = hasJoined && session.views.member(session.account, room, session.nick) !== null;

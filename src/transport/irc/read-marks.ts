@@ -47,7 +47,7 @@ function lastingKeys(
   if (account === undefined) return null;
 
   if (conversation.startsWith('#')) {
-    const room = chat.conversations()?.roomIndex(account, conversation) ?? null;
+    const room = chat.conversations().roomIndex(account, conversation);
     return room === null ? null : [`${account}`, `room ${room}`];
   }
 

@@ -24,10 +24,7 @@ export const actions = {
   deleted: (id: number): string => `deleted ${id}`,
 } as const;
 
-/**
- * The key of a reason. The keys of 0.7.0 and earlier begin with the action and name no account. Neither form
- * matches the other, so no reason passes between those nodes and later ones.
- */
+/** The key of a reason. Nodes of other releases depend on its form. */
 const keyOf = (account: AccountIndex, action: string): string => `by ${account} ${action}`;
 
 /**

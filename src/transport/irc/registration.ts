@@ -3,7 +3,7 @@ import { idOfName } from '../../chat/text/account-ids.ts';
 import { wait } from '../pipe/connection.ts';
 import type { ChatReply } from './chat-link.ts';
 import { errorText } from './error-text.ts';
-import { abort, request, requestWithRetries, run, waitUntilCaughtUp, type Flow } from './flow.ts';
+import { request, requestWithRetries, run, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import { TEMPORARY_CONNECTED } from './irc-events.ts';
 import type { TemporaryAccount } from './irc-records.ts';
@@ -309,8 +309,6 @@ export class Registration {
   *createTemporary(nick: string): Flow<ChatReply> {
     const session = this.#session;
     const { context } = session;
-    yield* this.#requireRooms();
-
     const helloReply = yield* requestWithRetries(session, `hello|${temporaryId(context, nick)}|1|device`);
     if (helloReply.code !== 'ok') return helloReply;
     session.links.first.becomeClient(1);
@@ -339,7 +337,6 @@ export class Registration {
    */
   *attach({ account, device, password }: Login): Flow<ChatReply> {
     const session = this.#session;
-    yield* this.#requireRooms();
     const reply = yield* requestWithRetries(session, `attach|${idOfName(account)}|${device}|${password}`);
     session.context.counts.countLogin(reply.code);
     if (reply.code !== 'ok') return reply;
@@ -355,14 +352,6 @@ export class Registration {
     return reply;
   }
 
-  *#requireRooms(): Flow {
-    if (this.#session.context.chat.conversations() === null)
-      yield* abort(
-        this.#session,
-        'this cluster has no rooms yet; unless it has just started, ask an operator to run conclave upgrade',
-      );
-  }
-
   #exists(account: string): boolean {
     return this.#session.context.chat.credentialById(idOfName(account)) !== undefined;
   }
@@ -370,7 +359,7 @@ export class Registration {
   #isOnline(name: string): boolean {
     const views = this.#session.context.chat.conversations();
     const account = this.#session.context.chat.credentialById(idOfName(name))?.account;
-    return views !== null && account !== undefined && views.isOnline(account);
+    return account !== undefined && views.isOnline(account);
   }
 }
 

@@ -540,11 +540,9 @@ export class IrcSession {
     return this.person !== null && isSameName(this.person.name, name);
   }
 
-  /** Read-only access to the conversations. Requires a login. */
+  /** Read-only access to the conversations. */
   get views(): ConversationViews {
-    const views = this.context.chat.conversations();
-    if (views === null) throw new Error('nobody is logged in to a chat without conversations');
-    return views;
+    return this.context.chat.conversations();
   }
 
   get account(): AccountIndex {

@@ -20,8 +20,8 @@ const RequestSchema = z.object({
   id: z.uuid(),
   mail: z.string(),
   languages: z.string().optional(),
-  /** The account's credential version at the time of the request. Nodes before 0.6.0 omit it. */
-  credentialVersion: z.int().optional(),
+  /** The account's credential version at the time of the request. */
+  credentialVersion: z.int(),
 });
 const PeerMessageSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('requested'), request: RequestSchema, afterMs: z.int().min(0).max(HOUR_MS) }),
@@ -86,7 +86,7 @@ export class PendingResets {
   }
 
   /** Registers a request that this node received, and announces it to the peers. */
-  begin(mail: string, languages?: string, credentialVersion?: number): ResetRequest {
+  begin(mail: string, languages: string | undefined, credentialVersion: number): ResetRequest {
     const request = { id: randomUUID(), mail, languages, credentialVersion };
     this.#pending.set(request.id, undefined);
 
@@ -127,7 +127,7 @@ export class PendingResets {
     this.#pending.set(message.request.id, timer);
   }
 
-  /** Sends a message once. A node misses it if it is down, hangs, or runs an earlier release. */
+  /** Sends a message once. A node misses it if it is down or hangs. */
   async #notify(to: NodeId, message: PeerMessage): Promise<void> {
     const send = async () => this.#peers?.send(to, RESETS_PATH, JSON.stringify(message));
     await this.#messages.run(to, send)?.catch(() => undefined);

@@ -21,7 +21,7 @@ const ID_CONTEXT = 'irc guest';
  * signs uploads, which serves here as a secret that only nodes have.
  */
 export function* temporaryIdsOf(chat: ChatViews, nick: string): Generator<string> {
-  const secret = chat.files()?.uploadKey ?? null;
+  const secret = chat.files().uploadKey;
   if (secret === null) return;
   for (let id = 0; id < IDS_PER_NICK; id += 1)
     yield createHmac('sha256', secret)

@@ -41,7 +41,7 @@ import {
 export interface LoginParts {
   /** Null if single sign-on is off. */
   readonly provider: () => Provider | null;
-  /** The issuers that it has replaced. There are none before version 9 of the rules. */
+  /** The issuers that it has replaced. */
   readonly pastIssuers?: () => readonly string[];
   /** Whether the identity would get a new account, although its user may have one. */
   readonly mayGetSecondAccount?: (identity: VerifiedIdentity) => Promise<boolean>;
@@ -109,8 +109,7 @@ interface PendingSignIn extends AuthorizationRequest {
  * log in. `for` is the hash of that code.
  */
 interface LoginTicket extends SsoUser {
-  /** Nodes of release 0.8 leave this out, and `subject` too. */
-  readonly issuer?: string;
+  readonly issuer: string;
   /** Advises the page to ask the user before it logs in. */
   readonly mayHaveAccount?: true;
   readonly for: string;
@@ -328,7 +327,7 @@ export class SingleSignOn {
 
     // An identity of a replaced issuer must not be linked to an account that has just been unlinked from it.
     const issuer = this.provider?.issuer;
-    if (issuer !== undefined && (payload.issuer ?? issuer) !== issuer) return null;
+    if (issuer !== undefined && payload.issuer !== issuer) return null;
 
     return this.#identityOf(payload);
   }

@@ -20,7 +20,6 @@ const FAULTS = {
   'no-room': [400, 404, 'channel_not_found', 'channel_not_found'],
   'no-thread': [400, 400, 'thread_not_found', 'api.post.create_post.root_id.app_error'],
   'no-post': [404, 404, 'message_not_found', 'app.post.get.app_error'],
-  'needs-upgrade': [501, 501, 'cant_update_message', 'api.context.not_implemented.app_error'],
   'no-upload': [400, 400, 'file_not_found', 'app.file_info.get.app_error'],
   'no-text': [400, 400, 'no_text', 'api.context.invalid_body_param.app_error'],
   invalid: [400, 400, 'invalid_arguments', 'api.context.invalid_body_param.app_error'],

@@ -27,8 +27,8 @@ import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 
 /** What the routes need of the node. */
 export interface HookSource {
-  /** Read access to webhooks and accounts; null until the cluster is upgraded to a version with webhooks. */
-  readonly views: () => Pick<IntegrationViews, 'hook' | 'hasAccount'> | null;
+  /** Read access to webhooks and accounts. */
+  readonly views: () => Pick<IntegrationViews, 'hook' | 'hasAccount'>;
   /**
    * Waits until this node has applied everything acknowledged before the call. Resolves with false after
    * `ms`.
@@ -74,7 +74,7 @@ export class HookSenders {
     this.#nowMs = nowMs;
   }
 
-  readonly isAccount = (name: string): boolean => this.#source.views()?.hasAccount(name) === true;
+  readonly isAccount = (name: string): boolean => this.#source.views().hasAccount(name);
 
   /**
    * Checks the code, its rate limit, and that the webhook is on. Call it before the body is read, unless the
@@ -107,7 +107,7 @@ export class HookSenders {
    * carry many senders, and a forgotten script must not block the others.
    */
   async #findHook(request: FastifyRequest, key: string): Promise<HookView | undefined> {
-    const find = (): HookView | undefined => this.#source.views()?.hook(key) ?? undefined;
+    const find = (): HookView | undefined => this.#source.views().hook(key) ?? undefined;
     const known = find();
     if (known !== undefined) return known;
 
@@ -156,7 +156,7 @@ export class HookSenders {
 
   /** The sender's webhook as it is now, or as it was if its code is no longer valid. */
   current(sender: Sender): HookView {
-    return this.#source.views()?.hook(sender.key) ?? sender;
+    return this.#source.views().hook(sender.key) ?? sender;
   }
 
   /** The URL at which the sender reaches this node. A proxy may have replaced the `Host` header. */

@@ -15,7 +15,7 @@ export interface HookServices {
 }
 
 export function hookServices(source: HookSource, addresses: ClientAddresses): HookServices {
-  const creators = new CreatorLimits(() => source.files?.views()?.limits.ofSender ?? 0);
+  const creators = new CreatorLimits();
   const senders = new HookSenders(source, addresses);
   const rooms = new HookRooms(senders, source.warn);
   const uploads = new HookUploads(source, senders, creators);

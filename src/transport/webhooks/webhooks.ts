@@ -69,7 +69,7 @@ export function addHookRoutes(
     boundWaitingBodies(hooks, lanes, {
       codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
       ownerOf(code) {
-        const hook = source.views()?.hook(hookKeyOf(code)) ?? null;
+        const hook = source.views().hook(hookKeyOf(code));
         if (hook === null) return null;
 
         // A webhook that an operator created has no creator, and gets a share of its own.

@@ -107,12 +107,11 @@ function* listBans(session: IrcSession, room: RoomSummary): IrcJob {
   {
     name: 'flood-webhooks-share-nothing',
     origin: inRelease070,
-    breaks:
-      "Each webhook has limits of its own, so one member's webhooks displace everybody's history and files.",
+    breaks: "Each webhook has limits of its own, so one member's webhooks can post at any rate.",
     file: 'src/transport/webhooks/creator-limits.ts',
     find: '    this.#usage.set(creator, usage);\n',
     replace: '',
-    heldBy: CI_FLOODS,
+    heldBy: 'test/transport/webhooks/creator-limits.ci.test.ts',
   },
   {
     name: 'flood-odd-number-throws',

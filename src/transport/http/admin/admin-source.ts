@@ -1,7 +1,6 @@
 /*
  * The interfaces through which the admin routes reach the node. "The rules" are the versioned code that
- * decides chat commands, and a feature is unavailable (null) until the cluster runs the version that
- * introduced it. A "view" is read-only access to the replicated state.
+ * decides chat commands. A "view" is read-only access to the replicated state.
  */
 
 import type { SharedValues } from '../../../config/shared-settings.ts';
@@ -39,24 +38,24 @@ export interface AdminSource {
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpAddressOf(node: string): string | null;
-  /** The limits of conversations; null before version 2 of the rules. */
-  conversationLimits(): ConversationLimits | null;
+  /** The limits of conversations. */
+  conversationLimits(): ConversationLimits;
   /** Sets the conversation limits for the whole cluster. Calls back once. */
   limitConversations(limits: ConversationLimits, done: (outcome: TaskOutcome) => void): void;
-  /** How much space files may take on each node; null before version 4 of the rules. */
-  fileLimits(): FileLimits | null;
+  /** How much space files may take on each node. */
+  fileLimits(): FileLimits;
   /** Sets the file limits for the whole cluster. Calls back once. */
   limitFiles(limits: FileLimits, done: (outcome: TaskOutcome) => void): void;
-  /** The limits of the whole chat; null before the version of the rules that makes them changeable. */
-  chatLimits(): ChatLimits | null;
+  /** The limits of the whole chat. */
+  chatLimits(): ChatLimits;
   /** Changes some chat limits for the whole cluster. Calls back once. */
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
   /** The lowest value that a chat limit can get, which is what is in use. */
   lowestLimit(name: ChatLimitName): number;
   /** The senders whose files are nearest to `filesOfSenderMB`. */
   usage(): Usage;
-  /** What a full chat does; null before the version of the rules that lets an operator choose. */
-  whenFull(): WhenFull | null;
+  /** What a full chat does. */
+  whenFull(): WhenFull;
   /** Chooses that for the whole cluster. Calls back once. */
   setWhenFull(mode: WhenFull, done: TaskDone): void;
   /**
@@ -94,19 +93,19 @@ export interface AdminSource {
   /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
   /**
-   * The settings that are stored in the log for all nodes (null while they still come from configuration
-   * files), and the member IDs. Absent in a release without such settings.
+   * The settings that are stored in the log for all nodes (null until the leader has copied them from its
+   * file), and the member IDs.
    */
-  sharedSettings?(): { readonly stored: SharedValues | null; readonly nodes: readonly string[] };
+  sharedSettings(): { readonly stored: SharedValues | null; readonly nodes: readonly string[] };
 }
 
 /** What the routes for managing users need from the node. */
 export interface PeopleSource {
   /** The newest version of the rules that this node supports. Defaults to `NEWEST`. */
   readonly newestRules?: number;
-  /** The view of accounts; null before version 3 of the rules. */
-  views(): PeopleViews | null;
-  conversations(): ConversationViews | null;
+  /** The view of accounts. */
+  views(): PeopleViews;
+  conversations(): ConversationViews;
   /** The date on which the nodes agree, in milliseconds since 1970. */
   wallTimeMs(): number;
   /** The URL of this node's chat page; null if browsers cannot reach it. */

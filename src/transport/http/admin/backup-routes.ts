@@ -23,7 +23,7 @@ const PAUSE_MS = 16;
  *
  * The download counts as a backup once it has been read to its end. A client that has more to store asks with
  * `?confirm=later`, and sends `POST /backup/confirm` when it is done. The header `conclave-confirm` tells it
- * that this node waits for that, because nodes before 0.7.1 do not.
+ * that this node waits for that.
  *
  * The header `conclave-warning` reports a lost audit entry, in the ASCII that a header allows.
  */

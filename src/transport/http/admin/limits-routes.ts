@@ -7,14 +7,12 @@ import { MIB } from '../../../base/units.ts';
 import {
   CHAT_LIMITS,
   MAX_LIMITS,
-  limitChat,
   shownChatLimits,
   type ChatLimitName,
 } from '../../../chat/commands/administration/limits.ts';
 import { refused as refusedResult } from '../../../chat/state/result.ts';
 import type { WhenFull } from '../../../chat/state/when-full.ts';
 import { whenFullSchema } from '../../../config/limits-schema.ts';
-import { NEWEST, VERSION_WITH } from '../../../chat/version-table.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
 import { outcomeWithin } from '../../callback-timeouts.ts';
@@ -68,7 +66,7 @@ export const LimitsBody = z.strictObject({
     'Undelivered messages to one account. More are refused.',
   ),
   whenFull: whenFullSchema(
-    'Whether new data is refused or the oldest is deleted at filesMB, filesOfSenderMB, memoryMB and storedMessages. Needs version 9 of the rules.',
+    'Whether new data is refused or the oldest is deleted at filesMB, filesOfSenderMB, memoryMB and storedMessages.',
   ).optional(),
 });
 
@@ -82,10 +80,8 @@ const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
 ];
 
 /** Returns the file limits under their public names, in megabytes. */
-export const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
-  limits === null
-    ? {}
-    : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MIB]));
+export const shownFileLimits = (limits: FileLimits): Readonly<Record<string, number>> =>
+  Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MIB]));
 
 /*
  * The numeric limits form three groups, each with one command: those of the whole chat (such as `memoryMB`),
@@ -94,22 +90,6 @@ export const shownFileLimits = (limits: FileLimits | null): Readonly<Record<stri
 const isChatLimit = (name: string): name is ChatLimitName =>
   (CHAT_LIMITS as readonly string[]).includes(name);
 const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
-
-/**
- * The limits that this release can change, for error messages. `whenFull` is among them only if its newest
- * rules have it.
- */
-const LIMIT_NAMES = Object.keys(LimitsBody.shape)
-  .filter((name) => name !== 'whenFull' || VERSION_WITH.whenFull <= NEWEST)
-  .join(', ');
-
-/** The reply while the cluster's version of the chat rules is too old for the request. */
-const RULES_TOO_OLD: AdminReply = {
-  code: 'refused',
-  needsUpgrade: true,
-  message:
-    'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
-};
 
 const refused = (refusal: string): AdminReply => ({
   code: 'refused',
@@ -124,12 +104,7 @@ type Change = readonly [name: string, value: number];
  * `POST /limits`, which changes some of them.
  */
 export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
-  app.get('/limits', admits('anyone'), async (_request, reply) => {
-    if (source.conversationLimits() === null) return send(reply, RULES_TOO_OLD);
-
-    const whenFull = source.whenFull();
-    return { ...numericLimits(source), ...(whenFull !== null && { whenFull }) };
-  });
+  app.get('/limits', admits('anyone'), () => ({ ...numericLimits(source), whenFull: source.whenFull() }));
 
   app.post('/limits', admits('own-machine'), async (request, reply) => {
     refuseOnException(request);
@@ -139,8 +114,6 @@ export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void
     const { dryRun, ...requested } = body.data;
     const { whenFull, ...limits } = requested;
     const changes = Object.entries(limits).filter((pair): pair is [string, number] => pair[1] !== undefined);
-    const refusal = refuseIfUnsupported(source, changes, whenFull);
-    if (refusal !== null) return send(reply, refusal);
 
     // The rules check this too, but not in a dry run, and only after `whenFull` has changed.
     const inUse = dryRun === true || whenFull !== undefined ? refuseIfInUse(source, changes) : null;
@@ -183,17 +156,16 @@ const withWarning = (reply: AdminReply, warning: string | null): AdminReply =>
 
 /** The limits in force, except `whenFull`, with the names and units that operators use. */
 function numericLimits(source: AdminSource): Readonly<Record<string, number>> {
-  const chatLimits = source.chatLimits();
   return {
     ...source.conversationLimits(),
     ...shownFileLimits(source.fileLimits()),
-    ...(chatLimits === null ? {} : shownChatLimits(chatLimits)),
+    ...shownChatLimits(source.chatLimits()),
   };
 }
 
 /** Reminds an operator who sets `whenFull` of the limit that deletes in both modes. */
 function retentionText(source: AdminSource): string {
-  const days = source.conversationLimits()?.historyDays;
+  const days = source.conversationLimits().historyDays;
   return days === MAX_LIMITS.historyDays
     ? `Messages expire only after 100 years (historyDays=${days}).`
     : `Messages are still deleted by age (historyDays=${days}). To keep them: npx --no conclave limits historyDays=${MAX_LIMITS.historyDays}`;
@@ -205,7 +177,9 @@ function badLimitsRequest(error: z.ZodError): AdminReply {
   const hasUnknownLimit = error.issues.some(({ code }) => code === 'unrecognized_keys');
   return {
     code: 'bad-request',
-    message: hasUnknownLimit ? `${message} The limits are ${LIMIT_NAMES}.` : message,
+    message: hasUnknownLimit
+      ? `${message} The limits are ${Object.keys(LimitsBody.shape).join(', ')}.`
+      : message,
   };
 }
 
@@ -219,7 +193,7 @@ async function countDeletions(
   whenFull: WhenFull | undefined,
 ): Promise<Record<string, number>> {
   // After a switch to deleting, the limits that stay as they are delete too.
-  const mode = whenFull ?? source.whenFull() ?? 'delete-oldest';
+  const mode = whenFull ?? source.whenFull();
   const beginsDeleting = mode === 'delete-oldest' && source.whenFull() === 'refuse';
   const limits = { ...(beginsDeleting && numericLimits(source)), ...Object.fromEntries(changes) };
 
@@ -235,39 +209,13 @@ async function countDeletions(
   return counts;
 }
 
-/** Returns a refusal if the cluster's rules lack one of the limits; otherwise null. */
-function refuseIfUnsupported(
-  source: AdminSource,
-  changes: readonly Change[],
-  whenFull: WhenFull | undefined,
-): AdminReply | null {
-  // The source returns null for a group of limits that the cluster's rules do not have yet.
-  if (source.conversationLimits() === null) return RULES_TOO_OLD;
-  if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return RULES_TOO_OLD;
-  if (whenFull !== undefined && source.whenFull() === null)
-    return needsVersion('whenFull', VERSION_WITH.whenFull);
-
-  const chatChange = changes.find(([name]) => isChatLimit(name));
-  if (chatChange !== undefined && source.chatLimits() === null)
-    return needsVersion(chatChange[0], limitChat.sinceVersion);
-  return null;
-}
-
-function needsVersion(name: string, version: number): AdminReply {
-  const problem = `${name} cannot be changed until the cluster uses version ${version} of the chat rules`;
-  if (version > NEWEST) return refused(`${problem}. That needs a later release`);
-
-  const { message } = refused(`${problem}. Once all nodes run this release, run npx --no conclave upgrade`);
-  return { code: 'refused', needsUpgrade: true, message };
-}
-
 /** Checks a new memory limit against the nodes' heaps. */
 async function checkMemory(source: AdminSource, memoryMB: number | undefined): Promise<MemoryProblem | null> {
   if (memoryMB === undefined) return null;
   const problem = await source.checkMemory(memoryMB * MIB);
 
   // A lower limit may still be risky, but it is an improvement, and must work while a node is down.
-  const isRaised = memoryMB * MIB > (source.chatLimits()?.stateBytes ?? 0);
+  const isRaised = memoryMB * MIB > source.chatLimits().stateBytes;
   return isRaised || problem?.kind === 'warning' ? problem : null;
 }
 
@@ -296,19 +244,18 @@ function commandsFor(source: AdminSource, changes: readonly Change[]): readonly 
   const chatValues = selectChanges(isChatLimit);
   const fileValues = selectChanges(isFileLimit);
   const conversationValues = selectChanges((name) => !isChatLimit(name) && !isFileLimit(name));
-  const before = { conversations: source.conversationLimits(), files: source.fileLimits() };
 
   const commands: LimitCommand[] = [];
   if (chatValues !== null) commands.push((done) => source.limitChat(chatChanges(chatValues), done));
 
   // The other two commands set all limits of their group, so the unchanged ones are filled in. A request
   // without any change sets the limits of conversations to what they are.
-  if (before.conversations !== null && (conversationValues !== null || changes.length === 0)) {
-    const limits = { ...before.conversations, ...conversationValues };
+  if (conversationValues !== null || changes.length === 0) {
+    const limits = { ...source.conversationLimits(), ...conversationValues };
     commands.push((done) => source.limitConversations(limits, done));
   }
-  if (before.files !== null && fileValues !== null) {
-    const limits = { ...before.files };
+  if (fileValues !== null) {
+    const limits = { ...source.fileLimits() };
     for (const [name, limit] of FILE_LIMIT_NAMES)
       if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MIB;
     commands.push((done) => source.limitFiles(limits, done));

@@ -30,24 +30,22 @@ const BeforeBody = z.strictObject({
 export function addMessageRoutes(app: FastifyInstance, source: AdminSource): void {
   const requests = new PeopleRequests(source.people, source);
 
-  app.post('/messages/count', admits('operators'), (request, reply) =>
-    requests.handleRead(reply, async (views) => {
-      const body = BeforeBody.safeParse(request.body ?? {});
-      if (!body.success) return send(reply, badRequest(body.error));
-      const { before: beforeMs } = body.data;
-      if (beforeMs > source.people.wallTimeMs())
-        return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
+  app.post('/messages/count', admits('operators'), async (request, reply) => {
+    const body = BeforeBody.safeParse(request.body ?? {});
+    if (!body.success) return send(reply, badRequest(body.error));
+    const { before: beforeMs } = body.data;
+    if (beforeMs > source.people.wallTimeMs())
+      return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
 
-      // Given only a time, `writtenBy` finds everybody's messages. `runView` runs it in small steps.
-      const found = await withKeepAlive(reply, () => runView(views.writtenBy({ beforeMs })));
-      // Only `texts` count as messages. The other lines are events, or were deleted already.
-      const { texts: count, files, pinned, undelivered } = totalOf(found);
-      const message =
-        `Found ${messageCount(count)} from before ${dayOf(beforeMs)} (UTC), including ` +
-        `${files} with a file, ${pinned} pinned and ${undelivered} undelivered.`;
-      return { code: 'done', message, count, files, pinned, undelivered };
-    }),
-  );
+    // Given only a time, `writtenBy` finds everybody's messages. `runView` runs it in small steps.
+    const found = await withKeepAlive(reply, () => runView(source.people.views().writtenBy({ beforeMs })));
+    // Only `texts` count as messages. The other lines are events, or were deleted already.
+    const { texts: count, files, pinned, undelivered } = totalOf(found);
+    const message =
+      `Found ${messageCount(count)} from before ${dayOf(beforeMs)} (UTC), including ` +
+      `${files} with a file, ${pinned} pinned and ${undelivered} undelivered.`;
+    return { code: 'done', message, count, files, pinned, undelivered };
+  });
 
   // `toFields` turns the body into the command's fields. Its second argument is the hash of a generated
   // secret, which this command lacks. A declared command's argument types are erased, hence `never`.

@@ -107,7 +107,7 @@ class CommandCall {
 
     // The rooms are read now, because a deletion passes them on to other owners.
     this.#isDeparture = declaration.kind === 'ban' || declaration.kind === 'delete';
-    this.#ownedRooms = this.#isDeparture ? (source.views()?.roomsOwnedBy(path.name ?? '') ?? []) : [];
+    this.#ownedRooms = this.#isDeparture ? source.views().roomsOwnedBy(path.name ?? '') : [];
   }
 
   async buildCommand(body: unknown): Promise<OperatorCommand> {
@@ -116,10 +116,10 @@ class CommandCall {
     const views = this.#source.views();
     const command = {
       kind,
-      ...toFields(this.#argumentsOf(body), secretHash, views?.rules ?? 0),
+      ...toFields(this.#argumentsOf(body), secretHash, views.rules),
     } as OperatorCommand;
 
-    if (views !== null) this.#consequences = watchConsequences(command, views);
+    this.#consequences = watchConsequences(command, views);
     return command;
   }
 
@@ -146,8 +146,7 @@ class CommandCall {
       message,
     );
 
-    const views = this.#source.views();
-    const consequences = views === null ? [] : await this.#consequences(views);
+    const consequences = await this.#consequences(this.#source.views());
 
     return done([message + emailReport, ...consequences].join('\n'), {
       ...(secretKind !== undefined && { secret }),
@@ -163,9 +162,9 @@ class CommandCall {
       page: this.#source.page?.() ?? null,
       pages: this.#source.pages?.() ?? [],
       webhooks: this.#requests.webhooksOf(subject),
-      ownedRooms: views?.presentOwnersOf(this.#ownedRooms) ?? { count: 0, first: [] },
-      provider: views?.provider?.name,
-      rules: views?.rules ?? 0,
+      ownedRooms: views.presentOwnersOf(this.#ownedRooms),
+      provider: views.provider?.name,
+      rules: views.rules,
     };
   }
 

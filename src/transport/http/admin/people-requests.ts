@@ -1,6 +1,6 @@
 /*
- * What the operators' routes for accounts, rooms and settings have in common. A read is answered from this
- * node's view of the state. A change is an operator command, which goes through the Raft log.
+ * What the operators' routes that change accounts, rooms and settings have in common. A change is an operator
+ * command, which goes through the Raft log.
  * "The rules" are the versioned code that decides commands. A command is refused until the cluster runs its
  * `sinceVersion` of them.
  */
@@ -13,7 +13,7 @@ import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/
 import type { DeclaredOperatorCommand } from '../../../chat/operator/operator-command.ts';
 import { addressesIn } from '../../../chat/text/mail-addresses.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
-import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
+import type { WebhookSummary } from '../../../chat/views/people-views.ts';
 import { withCallbackTimeout } from '../../callback-timeouts.ts';
 import { invitationEmail } from '../../mail/invitation-email.ts';
 import { ADMIN_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
@@ -42,7 +42,7 @@ export const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'>
 /** The result of a successful operator command. `ordered` is its stored kind. */
 export type CommandResult = Extract<ChatResult, { readonly kind: 'ordered' }>;
 
-export const RULES_TOO_OLD: AdminReply = {
+const RULES_TOO_OLD: AdminReply = {
   code: 'refused',
   needsUpgrade: true,
   message:
@@ -59,12 +59,6 @@ export class PeopleRequests {
     this.#admin = admin;
   }
 
-  /** Responds with the result of `read`, which may also send its own response, such as a refusal. */
-  handleRead(reply: FastifyReply, read: (views: PeopleViews) => unknown): unknown {
-    const views = this.#views(reply);
-    return views === null ? reply : read(views);
-  }
-
   /**
    * Validates the body, submits the operator command that `buildCommand` returns, and responds with the
    * result of `respondWith` or with a refusal.
@@ -77,9 +71,6 @@ export class PeopleRequests {
     respondWith: (result: CommandResult, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
   ): Promise<FastifyReply> {
     refuseOnException(request);
-    const views = this.#views(reply);
-    if (views === null) return reply;
-
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) {
       send(reply, badRequest(body.error));
@@ -94,6 +85,7 @@ export class PeopleRequests {
     // it before it is submitted. `views.rules` is the cluster's version.
     const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
       OPERATOR_COMMANDS[command.kind];
+    const views = this.#source.views();
     const usesNewerField = runOperatorCommand.extensions.some(
       (it) => it.sinceVersion > views.rules && it.isUsedBy({ kind: 'operate', operator, command }),
     );
@@ -119,7 +111,7 @@ export class PeopleRequests {
    * account is closed.
    */
   webhooksOf(name: string): readonly WebhookSummary[] {
-    return this.#source.views()?.webhooksBy(name) ?? [];
+    return this.#source.views().webhooksBy(name);
   }
 
   /**
@@ -135,7 +127,7 @@ export class PeopleRequests {
     const addresses = addressesIn(to);
     if (addresses.length === 0) return '';
 
-    const teamName = this.#source.views()?.teamName ?? '';
+    const { teamName } = this.#source.views();
     const { subject, text } =
       link === null
         ? { subject: 'An invitation to the chat', text: message }
@@ -175,12 +167,5 @@ export class PeopleRequests {
     if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
     return result.kind === 'ordered' ? result : refusalOf(result);
-  }
-
-  /** Returns the views. Before version 3 of the rules, it sends a refusal and returns null. */
-  #views(reply: FastifyReply): PeopleViews | null {
-    const views = this.#source.views();
-    if (views === null) send(reply, RULES_TOO_OLD);
-    return views;
   }
 }

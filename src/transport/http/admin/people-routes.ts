@@ -48,10 +48,10 @@ export function addPeopleRoutes(
   const requests = new PeopleRequests(source, admin);
   addOperatorCommandRoutes(app, requests, source);
   addTeamInvitationRoute(app, requests, source);
-  addSsoSecretRoute(app, requests, source, admin);
-  addShortReads(app, requests);
-  addListRoutes(app, requests);
-  addAccountReads(app, requests, source);
+  addSsoSecretRoute(app, requests);
+  addShortReads(app, source);
+  addListRoutes(app, source);
+  addAccountReads(app, source);
   addExportRoute(app, requests, source);
 }
 
@@ -78,83 +78,66 @@ const unlinkedReport = async (views: PeopleViews): Promise<UnlinkedReport> => ({
 });
 
 /** Adds the reads that fit one response. `/journal` is the audit log. */
-function addShortReads(app: FastifyInstance, requests: PeopleRequests): void {
-  app.get('/registration', admits('operators'), (_request, reply) => requests.handleRead(reply, waysIn));
-  app.get('/invitations', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, ({ invitations, access, guests }) => {
-      const usedByLeavers = access.invitationsUsedByLeavers();
-      return {
-        invitations: invitations.map((it) => ({
-          number: it.number,
-          uses: it.uses,
-          note: it.note,
-          email: emailStatusOf(it),
-          guestRoom: guests.roomOf(it),
-          ...(usedByLeavers.has(it.number) && { usedByLeaver: true }),
-        })),
-      };
-    }),
-  );
-  app.get('/webhooks', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, ({ webhooks }) => ({ webhooks })),
-  );
-  app.get('/journal', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, ({ auditLog: journal }) => ({ journal: journal.map(shownAuditEntry) })),
-  );
+function addShortReads(app: FastifyInstance, source: PeopleSource): void {
+  app.get('/registration', admits('operators'), () => waysIn(source.views()));
+  app.get('/invitations', admits('operators'), () => {
+    const { invitations, access, guests } = source.views();
+    const usedByLeavers = access.invitationsUsedByLeavers();
+    return {
+      invitations: invitations.map((it) => ({
+        number: it.number,
+        uses: it.uses,
+        note: it.note,
+        email: emailStatusOf(it),
+        guestRoom: guests.roomOf(it),
+        ...(usedByLeavers.has(it.number) && { usedByLeaver: true }),
+      })),
+    };
+  });
+  app.get('/webhooks', admits('operators'), () => ({ webhooks: source.views().webhooks }));
+  app.get('/journal', admits('operators'), () => ({ journal: source.views().auditLog.map(shownAuditEntry) }));
 }
 
 /** Adds the paged lists of accounts and rooms. */
-function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
-  app.get('/people', admits('operators'), (request, reply) =>
-    requests.handleRead(reply, (views) => {
-      const query = ListQuery.safeParse(request.query);
-      if (!query.success) {
-        send(reply, badRequest(query.error));
-        return reply;
-      }
+function addListRoutes(app: FastifyInstance, source: PeopleSource): void {
+  app.get('/people', admits('operators'), (request, reply) => {
+    const query = ListQuery.safeParse(request.query);
+    if (!query.success) return send(reply, badRequest(query.error));
 
-      const nameFilter = query.data.name.toLowerCase();
-      const { found, next } = scanPage(query.data, views.lastAccountIndex, (at) => views.at(at, nameFilter));
-      return { people: found.map(toApiUser), next };
-    }),
-  );
+    const views = source.views();
+    const nameFilter = query.data.name.toLowerCase();
+    const { found, next } = scanPage(query.data, views.lastAccountIndex, (at) => views.at(at, nameFilter));
+    return { people: found.map(toApiUser), next };
+  });
 
-  app.get('/rooms', admits('operators'), (request, reply) =>
-    requests.handleRead(reply, (views) => {
-      const query = RoomQuery.safeParse(request.query);
-      if (!query.success) {
-        send(reply, badRequest(query.error));
-        return reply;
-      }
+  app.get('/rooms', admits('operators'), (request, reply) => {
+    const query = RoomQuery.safeParse(request.query);
+    if (!query.success) return send(reply, badRequest(query.error));
 
-      const { found, next } = scanPage(query.data, views.lastConversationIndex, (at) =>
-        query.data.abandoned === 'true' ? views.abandonedRoomAt(at) : views.roomAt(at),
-      );
-      return { rooms: found, next };
-    }),
-  );
+    const views = source.views();
+    const { found, next } = scanPage(query.data, views.lastConversationIndex, (at) =>
+      query.data.abandoned === 'true' ? views.abandonedRoomAt(at) : views.roomAt(at),
+    );
+    return { rooms: found, next };
+  });
 }
 
 /** Adds the reads of the accounts that lack a factor or a valid single sign-on, and of one account. */
-function addAccountReads(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
-  app.get('/login/unlinked', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, unlinkedReport),
-  );
-  app.get('/login/missing-factors', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, async (views) => ({ problems: await describeMissingFactors(views) })),
-  );
-  app.get('/login/expired', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, (views) => runView(views.access.expiredAccounts(source.wallTimeMs()))),
+function addAccountReads(app: FastifyInstance, source: PeopleSource): void {
+  app.get('/login/unlinked', admits('operators'), () => unlinkedReport(source.views()));
+  app.get('/login/missing-factors', admits('operators'), async () => ({
+    problems: await describeMissingFactors(source.views()),
+  }));
+  app.get('/login/expired', admits('operators'), () =>
+    runView(source.views().access.expiredAccounts(source.wallTimeMs())),
   );
 
-  app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>
-    requests.handleRead(reply, (views) => {
-      const person = views.byName(request.params.name);
-      if (person !== null) return toDetailedUser(person, views.access);
-      send(reply, { code: 'refused', message: `There is no account ${request.params.name}.` });
-      return reply;
-    }),
-  );
+  app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) => {
+    const views = source.views();
+    const person = views.byName(request.params.name);
+    if (person !== null) return toDetailedUser(person, views.access);
+    return send(reply, { code: 'refused', message: `There is no account ${request.params.name}.` });
+  });
 }
 
 /**
@@ -165,10 +148,10 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
   const exportProgress = new ExportPages();
 
   async function buildExportPage(name: string, after: number): Promise<PeopleDone & ExportPage> {
-    const person = source.views()?.byName(name) ?? null;
+    const person = source.views().byName(name);
     const conversations = source.conversations();
     const page =
-      person === null || conversations === null
+      person === null
         ? { records: [], next: null }
         : await runView(exportPage(person, conversations, requests.webhooksOf(person.name), after));
     return { ...done(`The account and messages of ${name}.`), ...page };
@@ -186,7 +169,7 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
     // The page after the one that this operator read last needs no new entry in the audit log.
     const body = ExportBody.safeParse(request.body ?? {});
     if (body.success && exportProgress.isNextPage(operator, name, body.data.after))
-      return requests.handleRead(reply, () => servePage(name, body.data.after));
+      return servePage(name, body.data.after);
 
     // Any other page begins an export anew. `handleCommand` also refuses an invalid body.
     return requests.handleCommand(

@@ -63,7 +63,7 @@ export interface ExportPage {
   readonly records: readonly object[];
   /** Where the next page begins; null on the last page. */
   readonly next: number | null;
-  /** Missing if the account is gone, or if an older node left out some of what the user wrote. */
+  /** Missing if the account is gone. */
   readonly isComplete?: true;
 }
 

@@ -51,10 +51,8 @@ export function addTeamInvitationRoute(
         }) as const;
 
       return requests.handleCommand(request, reply, BodySchema, buildCommand, ({ count }, { to, days }) => {
-        const people = source.views();
         const list = { seed, addresses: addressesIn(to), sender: null, days };
-        const invitees =
-          people === null ? [] : emailInvitees(people, source.invitationServices ?? NO_SERVICES, list);
+        const invitees = emailInvitees(source.views(), source.invitationServices ?? NO_SERVICES, list);
 
         const page = source.page?.() ?? null;
         const lines = invitees.map((it) => `${it.mail}: ${outcomeText(it, page)}`);

@@ -8,8 +8,6 @@ import { PeopleRequests } from './people-requests.ts';
  * @returns the warning for the operator, which is also logged, or null if no entry was lost.
  */
 export async function writeAuditEntry(source: AdminSource, note: AuditNote): Promise<string | null> {
-  if (!hasAuditLog(source)) return null;
-
   const result = await new PeopleRequests(source.people, source).submit(note.operator, note.command);
   if (!('code' in result)) return null;
 
@@ -20,13 +18,8 @@ export async function writeAuditEntry(source: AdminSource, note: AuditNote): Pro
 }
 
 /** Like `writeAuditEntry`, for an action that failed midway. Its entry would claim too much. */
-export function omitAuditEntry(source: AdminSource, note: AuditNote): string | null {
-  if (!hasAuditLog(source)) return null;
-
+export function omitAuditEntry(source: AdminSource, note: AuditNote): string {
   const warning = `the audit log has no entry for this ${note.subject}, although some of it may have taken effect.`;
   source.logWarning(note.operator, warning);
   return warning;
 }
-
-/** Before version 3 of the chat rules, the cluster has no views of people, and no audit log. */
-const hasAuditLog = ({ people }: AdminSource): boolean => people.views() !== null;

@@ -11,7 +11,6 @@ import type { Commands, IrcJob } from './command.ts';
 import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
 import { parseFields } from '../../../client/rooms.ts';
-import { VERSION_WITH } from '../../../chat/version-table.ts';
 
 /*
  * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or
@@ -69,7 +68,7 @@ export function runService(session: IrcSession, service: Service, text: string):
   };
 
   // An empty message asks for help too.
-  if (/^(HELP|SHOWCOMMANDS)?$/i.test(verb)) help(session, service, say);
+  if (/^(HELP|SHOWCOMMANDS)?$/i.test(verb)) help(service, say);
   else if (command === undefined) say(`Unknown command. Type /msg ${service} HELP`);
   else if (session.person === null && command.for === undefined)
     say('Log in first: IDENTIFY [account] password');
@@ -96,25 +95,19 @@ interface ServiceCommand {
   readonly usage: string | null;
   /** The description that HELP shows. */
   readonly does?: string;
-  /**
-   * The version of the chat's rules (the cluster's versioned logic) that introduced the command. HELP omits
-   * it under older versions.
-   */
-  readonly since?: number;
   /** Set if the command also works before a login. */
   readonly for?: 'everybody';
   readonly run: (call: ServiceCall) => void;
 }
 
-function help({ context }: IrcSession, service: Service, say: ServiceCall['say']): void {
+function help(service: Service, say: ServiceCall['say']): void {
   say(`${service} is part of this server. Type /msg ${service} and one of these:`);
   for (const {
     words: [word = ''],
     usage,
     does = '',
-    since = 0,
   } of SERVICE_COMMANDS[service])
-    if (usage !== null && since <= context.chat.rulesVersion) say(`${word} ${usage}: ${does}`);
+    if (usage !== null) say(`${word} ${usage}: ${does}`);
 }
 
 /**
@@ -386,14 +379,12 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     words: ['VOICE'],
     usage: '#room [nick]',
     does: 'lets a member post despite +m',
-    since: VERSION_WITH.postingRights,
     run: modeCommand('+v'),
   },
   {
     words: ['DEVOICE'],
     usage: '#room [nick]',
     does: 'undoes VOICE',
-    since: VERSION_WITH.postingRights,
     run: modeCommand('-v'),
   },
   {
@@ -415,7 +406,6 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     words: ['TALK'],
     usage: 'nick nick',
     does: 'starts a group conversation',
-    since: VERSION_WITH.groupConversations,
     run: startGroupConversation,
   },
   { words: ['INFO', 'STATUS'], usage: '#room', does: 'shows the owner and settings', run: roomInfo },

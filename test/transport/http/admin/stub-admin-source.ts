@@ -1,26 +1,29 @@
-import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import type { AdminSource } from '../../../../src/transport/http/admin/admin-source.ts';
+import { Chat } from '../../../chat/harness.ts';
+
+/** A chat without accounts, which no test changes. */
+export const EMPTY_CHAT = new Chat().machine;
 
 const REFUSING: Partial<AdminSource> = {
   administer: (_request, done) => done({ kind: 'refused', why: 'Not here.' }),
-  conversationLimits: () => null,
-  fileLimits: () => null,
-  chatLimits: () => null,
+  conversationLimits: () => EMPTY_CHAT.conversations().limits,
+  fileLimits: () => EMPTY_CHAT.files().limits,
+  chatLimits: () => EMPTY_CHAT.limits,
   usage: () => ({ limits: [], senders: [], floodingBots: {} }),
-  whenFull: () => null,
+  whenFull: () => 'delete-oldest',
   openBackup: async () => 'Nothing to save.',
   recordBackup: () => undefined,
   checkRestart: async () => null,
   recording: () => null,
   checkExternalServices: async () => [],
   people: {
-    views: () => null,
-    conversations: () => null,
+    views: () => EMPTY_CHAT.people(),
+    conversations: () => EMPTY_CHAT.conversations(),
     wallTimeMs: Date.now,
     operate: (_operator, _command, done) => done('refused'),
   },
   imports: {
-    exportViews: () => new ChatMachine().exportViews(),
+    exportViews: () => EMPTY_CHAT.exportViews(),
     isCurrentWithin: async () => true,
     importBatch: (_command, done) => done('refused'),
     uploadTicket: () => null,
@@ -31,6 +34,7 @@ const REFUSING: Partial<AdminSource> = {
   logRequest: () => undefined,
   logWarning: () => undefined,
   settings: () => ({}),
+  sharedSettings: () => ({ stored: {}, nodes: [] }),
 };
 
 /**
