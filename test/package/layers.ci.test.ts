@@ -17,7 +17,7 @@ const config = parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
 
 const BUILT_IN = ['node:fs', 'node:fs/promises'];
 /** The layers of `src/chat` from the bottom up. Each may import only those before it. */
-const CHAT_LAYERS = ['text', 'schema', 'state', 'rules', 'views', 'operator', 'commands'];
+const CHAT_LAYERS = ['text', 'schema', 'state', 'rules', 'views', 'operator', 'commands', 'past'];
 /** The modules that a layer of `src/chat` must not import. */
 const forbiddenInChat = (layer: string): string[] => [
   ...[...CHAT_LAYERS.slice(CHAT_LAYERS.indexOf(layer) + 1), 'snapshot', 'protocol'].map(
@@ -121,7 +121,7 @@ describe('layer rules of the linter', () => {
       .filter(({ rules }) => 'no-restricted-imports' in rules)
       .flatMap(({ files }) => files);
     const layers = Object.keys(FORBIDDEN).filter((layer) => !INHERITING.includes(layer));
-    expect(new Set(folders)).toEqual(new Set(layers.map((layer) => `src/${layer}/**`)));
+    expect(new Set(folders)).toEqual(new Set(['src/**', ...layers.map((layer) => `src/${layer}/**`)]));
   });
 
   it('refer only to folders and files that exist', () => {
@@ -234,6 +234,32 @@ describe('the rules of the linter for clocks', () => {
   it("reject Math.random in Raft's core and in the chat", () => {
     const deterministic = ['raft/core', 'chat', 'chat/views'].map((name) => `src/${name}/new.ts`);
     expect(Object.values(rejectedIn(deterministic, ['export const a = Math.random();']))).toEqual([1, 1, 1]);
+  });
+});
+
+describe('the rules of the linter around replay', () => {
+  /** A new file in each folder that has rules of its own, and in each folder of `src` and of the chat. */
+  const files = [
+    ...new Set([
+      ...Object.keys(FORBIDDEN),
+      ...readdirSync(join(ROOT, 'src')),
+      ...readdirSync(join(ROOT, 'src/chat')).map((name) => `chat/${name}`),
+      'new-folder',
+    ]),
+  ].flatMap((folder) => (folder.includes('.') ? [] : `src/${folder}/new.ts`));
+
+  it('let only versions.ts import the replaced rules', () => {
+    const folder = temporaryFolder();
+    const importers = [...files, 'src/chat/versions.ts', 'src/transport/http/http-server.ts'];
+    for (const file of importers) {
+      const from = specifier(relative('src', dirname(file)), 'chat/past/send.ts');
+      mkdirSync(dirname(join(folder, file)), { recursive: true });
+      writeFileSync(join(folder, file), `export * from '${from}';`);
+    }
+
+    const findings = lint(folder).filter(({ code }) => code.includes('no-restricted-imports'));
+    const allowed = importers.filter((file) => !findings.some(({ filename }) => filename === file));
+    expect(allowed).toEqual(['src/chat/past/new.ts', 'src/chat/versions.ts']);
   });
 });
 
