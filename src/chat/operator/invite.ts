@@ -14,7 +14,6 @@ import { addressesIn } from '../text/mail-addresses.ts';
 import { MAX_RECIPIENT_CHARACTERS, toRecipients } from '../state/invited-addresses.ts';
 import { isOn } from '../state/login-and-mail.ts';
 import { MAX_INVITATIONS, type Invitation } from '../state/people.ts';
-import { VERSION_WITH } from '../version-table.ts';
 import {
   optionalText,
   number,
@@ -115,10 +114,6 @@ const recipientFields = (
 
 const recipientCharacters = (invitations: readonly Partial<Invitation>[]): number =>
   invitations.reduce((sum, { recipients = '' }) => sum + recipients.length, 0);
-
-/** The field `to` for these addresses. It is left out if there are none, or if these rules lack it. */
-export const addressedIfSupported = (to: string, rules: number): { readonly to?: string } =>
-  to !== '' && rules >= VERSION_WITH.endedInvitations ? { to } : {};
 
 /** The changes that revoke a user's invitations to sign up. */
 export const revokeInvitationsBy = ({ people }: ChatState, inviter: AccountIndex): readonly Change[] =>

@@ -167,11 +167,8 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
    * reason as the end of a sentence, or null.
    */
   readonly validate?: (command: ValuesOf<F>, views: PeopleViews) => string | null;
-  /**
-   * Builds the log fields from the parameters. `secretHash` is the hash of the generated secret, and `rules`
-   * the cluster's version of the rules.
-   */
-  readonly toFields: (args: ArgumentsOf<Path, Params>, secretHash: string, rules: number) => ValuesOf<F>;
+  /** Builds the log fields from the parameters. `secretHash` is the hash of the generated secret. */
+  readonly toFields: (args: ArgumentsOf<Path, Params>, secretHash: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly formatReply: (
     done: {
@@ -187,8 +184,6 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
       readonly ownedRooms: OwnedRooms;
       /** The stored name of the single sign-on provider. Undefined while single sign-on is off. */
       readonly provider: string | undefined;
-      /** The cluster's version of the rules. */
-      readonly rules: number;
     },
     args: ArgumentsOf<Path, Params>,
   ) => string;
@@ -214,7 +209,7 @@ export interface DeclaredOperatorCommand<
     operator: string,
   ) => OperatorOutcome | Decision<never>;
   readonly validate?: (command: never, views: PeopleViews) => string | null;
-  readonly toFields: (args: never, secretHash: string, rules: number) => ValuesOf<F>;
+  readonly toFields: (args: never, secretHash: string) => ValuesOf<F>;
   readonly formatReply: (done: never, args: never) => string;
 }
 

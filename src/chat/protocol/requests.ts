@@ -108,7 +108,7 @@ type Parser = (rest: string | null) => Request | Fault | null;
 interface OtherWord {
   /** The word, and a placeholder for each argument. The floods and the fuzzer build their lines from it. */
   readonly syntax: string;
-  /** Set if the word needs a feature above the floor. */
+  /** Set if it needs a feature above the floor. A node refuses it by the extension of its command. */
   readonly feature?: Feature;
   readonly parse: Parser;
 }

@@ -57,7 +57,7 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
       BeforeBody,
       (body) => ({
         kind: deleteMessages.kind,
-        ...deleteMessages.toFields(body as never, secretHash, deleteMessages.sinceVersion),
+        ...deleteMessages.toFields(body as never, secretHash),
       }),
       (result, body) => ({
         code: 'done',

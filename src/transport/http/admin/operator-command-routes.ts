@@ -113,13 +113,9 @@ class CommandCall {
   async buildCommand(body: unknown): Promise<OperatorCommand> {
     const { kind, secret: secretKind, toFields } = this.#declaration;
     const secretHash = await hashSecret(this.#secretOf(body), secretKind);
-    const views = this.#source.views();
-    const command = {
-      kind,
-      ...toFields(this.#argumentsOf(body), secretHash, views.rules),
-    } as OperatorCommand;
+    const command = { kind, ...toFields(this.#argumentsOf(body), secretHash) } as OperatorCommand;
 
-    this.#consequences = watchConsequences(command, views);
+    this.#consequences = watchConsequences(command, this.#source.views());
     return command;
   }
 
@@ -164,7 +160,6 @@ class CommandCall {
       webhooks: this.#requests.webhooksOf(subject),
       ownedRooms: views.presentOwnersOf(this.#ownedRooms),
       provider: views.provider?.name,
-      rules: views.rules,
     };
   }
 
