@@ -36,7 +36,12 @@ import {
   type ConnectionBounds,
 } from './monitoring/process-and-disk.ts';
 import { knownMembers, otherMembers } from './members.ts';
-import { diskAlarm, openRaftFolder, type RaftFolder } from '../raft/runtime/raft-folder.ts';
+import {
+  diskAlarm,
+  openRaftFolder,
+  type RaftFolder,
+  type RaftFolderOptions,
+} from '../raft/runtime/raft-folder.ts';
 import { sharePasswordHashing } from './peer-hashing.ts';
 import { OWN_CLOCKS, fileClockOf } from './clocks.ts';
 import { NodeFiles } from './node-files.ts';
@@ -46,6 +51,7 @@ import { SharedSettings } from './settings/shared-settings.ts';
 import type { Release } from './release.ts';
 import type { NodeParts } from './route-sources.ts';
 import { openServers } from './start-servers.ts';
+import { copyBeforeUpgrade } from './upgrade-copy.ts';
 
 interface StartNodeOptions {
   readonly config: ClusterConfig;
@@ -99,7 +105,7 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
   const alarms = new Alarms(logger);
   // `onAlarm` reports writes that fail for now, `onFolder` that the folder has vanished or is back, and
   // `onFailure` a disk error that stops the node.
-  const folder = await openRaftFolder({
+  const folderOptions: RaftFolderOptions = {
     path: folderPath,
     nodeId,
     segmentBytes: config.storage.segmentBytes,
@@ -107,6 +113,10 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     onAlarm: (alarm, message) => alarms.setDiskAlarm(diskAlarm(alarm, message)),
     onFolder: (alarm) => alarms.setDiskAlarm(alarm),
     onFailure: (error) => halt.trigger(error),
+  };
+  const folder = await openRaftFolder(folderOptions, 'of-short-log', async (disk) => {
+    const copy = await copyBeforeUpgrade(disk, folderPath, nodeId);
+    if (copy !== null) logger.info(`copied the data of an older release to ${copy}, before its upgrade`);
   });
   logRecovered(logger, folder);
 

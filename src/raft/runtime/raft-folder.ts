@@ -28,7 +28,7 @@ import {
   writeIdentity,
   type AsideFiles,
 } from '../storage/folder-identity.ts';
-import { DiskError, type DiskReader } from '../../disk/disk.ts';
+import { DiskError, type Disk, type DiskReader } from '../../disk/disk.ts';
 import { lockFolder } from '../../disk/folder-lock.ts';
 import { GuardedDisk, type FolderState } from '../../disk/guarded-disk.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -91,10 +91,12 @@ export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomB
  *
  * @param keptCommands which commands stay in memory. With `of-short-log`, only a short log keeps any, and the
  * caller may have to read commands from the store.
+ * @param beforeWriting runs once the folder is locked, before its log or identity changes.
  */
 export async function openRaftFolder(
   options: RaftFolderOptions,
   keptCommands: FolderOptions['keptCommands'] = 'of-short-log',
+  beforeWriting?: (disk: Disk) => Promise<void>,
 ): Promise<RaftFolder> {
   // If the disk is too full even for the lock file, delete the log segments that the snapshot covers.
   const lock = lockFolder(options.path, () => {
@@ -111,6 +113,7 @@ export async function openRaftFolder(
   };
 
   try {
+    await beforeWriting?.(disk);
     const folder = openFolder({ ...options, onFailure, disk, randomBytes, keptCommands });
     const members = membersOf(folder);
     // An earlier process died after writing the first entry, but before storing the cluster ID.

@@ -545,10 +545,19 @@ const endsLater = (one: LogPosition, other: LogPosition): boolean =>
   one.term === other.term ? one.index > other.index : one.term > other.term;
 
 /** Reads the newest snapshot, and the entries after it as far as they are intact. */
-function readLog(disk: DiskReader, identity: Identity): FolderContents {
+export function readLog(
+  disk: DiskReader,
+  identity: Identity,
+  keptCommands: FolderOptions['keptCommands'] = 'all',
+): FolderContents {
   const stored = scanSnapshots(disk).newest;
   const snapshotMeta = stored?.meta ?? null;
-  const recovery = tryRecoverLog({ disk, folderIds: folderIdsOf(identity), snapshot: snapshotMeta });
+  const recovery = tryRecoverLog({
+    disk,
+    folderIds: folderIdsOf(identity),
+    snapshot: snapshotMeta,
+    keptCommands,
+  });
 
   // A broken log without a readable prefix counts as an empty one that follows the snapshot.
   const readable =

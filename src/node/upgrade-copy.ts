@@ -1,0 +1,96 @@
+/*
+ * The rise to the floor is automatic, and no older release opens the data afterwards. A container or a reboot
+ * can start it without anybody's decision, or a backup. So before a node first writes to the data of an older
+ * cluster, it copies the log and the snapshots to `before-upgrade-INDEX`, inside its data folder. The index is
+ * that of the copy's last entry. Only an operator deletes the copy, or moves it back.
+ */
+
+import { constants, readdirSync } from 'node:fs';
+import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { FLOOR } from '../chat/version-table.ts';
+import { DiskError, IDENTITY_FILE, diskErrorCode, systemCode, type Disk } from '../disk/disk.ts';
+import { TEMP_SUFFIX, adoptPath, syncFolder } from '../disk/durable-files.ts';
+import { readDataBelow } from '../raft/runtime/stored-version.ts';
+import { isLogOrSnapshot } from '../raft/storage/folder-identity.ts';
+import { dropCoveredLog } from '../raft/storage/open-folder.ts';
+
+const PREFIX = 'before-upgrade-';
+const GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
+
+/**
+ * Copies an older cluster's data, unless a copy has it already. Call it while the folder is locked.
+ * @returns the path of a new copy, or null.
+ * @throws {DiskError} if the copy cannot be made. The node must not start then.
+ */
+export async function copyBeforeUpgrade(disk: Disk, folder: string, nodeId: string): Promise<string | null> {
+  const data = await readDataBelow(disk, FLOOR);
+  if (data === null) return null;
+
+  // Below the floor, this release adds no command. So a restart finds its copy, whereas data on which the
+  // older release has run again gets a new one.
+  if (copiedIndexes(folder).some((index) => index >= data.lastChangeIndex)) return null;
+
+  const copy = join(folder, `${PREFIX}${data.lastIndex}`);
+  try {
+    await copyData(disk, folder, copy).catch((error: unknown) => {
+      if (diskErrorCode(error) !== 'no-space') throw error;
+
+      // Segments that the snapshot covers may be what has filled the disk, and no release needs them.
+      dropCoveredLog(disk, nodeId);
+      return copyData(disk, folder, copy);
+    });
+  } catch (cause) {
+    const isFull = diskErrorCode(cause) === 'no-space';
+    const advice = isFull ? 'Free as much disk space as its log and snapshots use' : 'Check the disk';
+    const message = `${folder} has data of an older release, and cannot be copied before its upgrade (${systemCode(cause)}). ${advice}, and start the node again.`;
+    throw new DiskError(diskErrorCode(cause), folder, message, { cause });
+  }
+  return copy;
+}
+
+/** Builds the copy under another name, so that it appears only when it is complete and durable. */
+async function copyData(disk: Disk, folder: string, copy: string): Promise<void> {
+  const unfinished = join(folder, `before-upgrade${TEMP_SUFFIX}`);
+  await rm(unfinished, { recursive: true, force: true });
+
+  try {
+    await mkdir(unfinished, { mode: 0o700 });
+    adoptPath(unfinished);
+    for (const name of [IDENTITY_FILE, ...disk.list().filter(isLogOrSnapshot)])
+      await copyDurably(join(folder, name), join(unfinished, name));
+    syncFolder(unfinished);
+    await rename(unfinished, copy);
+  } catch (error) {
+    await rm(unfinished, { recursive: true, force: true });
+    throw error;
+  }
+
+  syncFolder(folder);
+}
+
+async function copyDurably(from: string, to: string): Promise<void> {
+  await copyFile(from, to, constants.COPYFILE_FICLONE);
+  adoptPath(to);
+
+  const file = await open(to, 'r+');
+  await file.sync().finally(() => file.close());
+}
+
+/** Reminds the operator of the copies, because they keep the messages that users delete later. */
+export function upgradeCopyWarnings(folder: string): readonly string[] {
+  return copiedIndexes(folder).map(
+    (index) =>
+      `${PREFIX}${index} in its data folder has the chat from before the upgrade. Delete it once you have a new backup, and will not go back. See ${GUIDE}`,
+  );
+}
+
+function copiedIndexes(folder: string): readonly number[] {
+  try {
+    const names = readdirSync(folder).filter((name) => name.startsWith(PREFIX));
+    return names.map((name) => Number(name.slice(PREFIX.length))).filter(Number.isSafeInteger);
+  } catch {
+    // A data folder that has vanished has its own warning.
+    return [];
+  }
+}

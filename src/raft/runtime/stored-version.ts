@@ -1,0 +1,76 @@
+/* Finds out whether a data folder's cluster is below some version, without changing or replaying the folder. */
+
+import type { DiskReader } from '../../disk/disk.ts';
+import type { Entry } from '../core/entry.ts';
+import { SnapshotHeadReader } from '../driver/snapshot-state.ts';
+import { decodeVersions } from '../driver/versions.ts';
+import { readIdentity, type Identity } from '../storage/folder-identity.ts';
+import { lastEntryPosition, readLog } from '../storage/open-folder.ts';
+import { segmentFileName } from '../storage/segments.ts';
+import { PieceReader, isSnapshotFileName } from '../storage/snapshot-file.ts';
+import { IdentityError } from '../storage/stores.ts';
+
+/** How far a folder's data reaches. */
+export interface DataExtent {
+  readonly lastIndex: number;
+  /** The index of the last commands, or else of the snapshot. Later entries are Raft's own. */
+  readonly lastChangeIndex: number;
+}
+
+/**
+ * Returns null if the folder's snapshot or log reaches this version of the rules, or if it has neither a
+ * snapshot nor a command. Throws like `readFolder`, but leaves a damaged identity to the folder's repair.
+ */
+export async function readDataBelow(disk: DiskReader, version: number): Promise<DataExtent | null> {
+  const identity = intactIdentityOf(disk);
+  if (identity === null) return null;
+
+  const snapshotReaches = async (name: string): Promise<boolean> =>
+    ((await versionOfSnapshot(disk, name)) ?? 0) >= version;
+  const logReaches = (entries: readonly Entry[]): boolean =>
+    entries.some(({ kind, payload }) => kind === 'version' && decodeVersions(payload).behaviour >= version);
+
+  // Every start comes here, so the usual cases must not read everything. A snapshot begins with its version,
+  // and a cluster reaches its first release's version in its first entries.
+  const newestSnapshot = disk.list().findLast(isSnapshotFileName);
+  const isSettled =
+    newestSnapshot === undefined
+      ? logReaches(readLog(withFirstSegmentOnly(disk), identity, 'of-short-log').entries)
+      : await snapshotReaches(newestSnapshot);
+  if (isSettled) return null;
+
+  // This snapshot is another one if the newest is damaged.
+  const { snapshot, entries } = readLog(disk, identity, 'of-short-log');
+  if (logReaches(entries) || (snapshot !== null && (await snapshotReaches(snapshot.name)))) return null;
+
+  const lastChange = entries.findLast(({ kind }) => kind === 'commands') ?? snapshot?.stored.meta;
+  if (lastChange === undefined) return null;
+  return { lastIndex: lastEntryPosition({ snapshot, entries }).index, lastChangeIndex: lastChange.index };
+}
+
+function intactIdentityOf(disk: DiskReader): Identity | null {
+  try {
+    return readIdentity(disk);
+  } catch (error) {
+    if (error instanceof IdentityError) return null;
+    throw error;
+  }
+}
+
+/** Resolves with the version of a snapshot's rules, or with null if its beginning is damaged. */
+async function versionOfSnapshot(disk: DiskReader, name: string): Promise<number | null> {
+  // The file's size matters only at its end.
+  const reader = new PieceReader(disk, name, Infinity, () => undefined);
+  const first = await new Promise<Uint8Array | undefined>((resolve) => {
+    reader.next((_error, pieces) => resolve(pieces?.[0]));
+  });
+  return first === undefined ? null : new SnapshotHeadReader().add(first).versions.behaviour;
+}
+
+const withFirstSegmentOnly = (disk: DiskReader): DiskReader => ({
+  list: () => disk.list().filter((name) => name === segmentFileName(1)),
+  pathOf: (name) => disk.pathOf(name),
+  readFile: (name) => disk.readFile(name),
+  readRange: (...range) => disk.readRange(...range),
+  read: (...request) => disk.read(...request),
+});
