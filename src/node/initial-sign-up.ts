@@ -25,7 +25,7 @@ const STILL_OPEN =
 
 export interface InitialSignUpParts {
   readonly config: Pick<ClusterConfig, 'signUp' | 'firstInvitationHash'>;
-  readonly machine: Pick<ChatMachine, 'people' | 'counts'>;
+  readonly machine: Pick<ChatMachine, 'people'>;
   readonly operate: NodeCommands['operate'];
   readonly isLeader: () => boolean;
   /** Whether this node saw the cluster's bootstrap, and has not yet seen the end of its creation. */
@@ -51,7 +51,6 @@ export class InitialSignUp {
     if (config.signUp !== 'invited') return false;
 
     const people = machine.people();
-    if (people === null) return this.#isChatNew();
     if (people.registration !== 'open' || !wasNeverDone(people, isRegistrationStep)) return false;
 
     // The first user may have used the invitation between the two steps.
@@ -66,7 +65,7 @@ export class InitialSignUp {
   get warnings(): readonly string[] {
     const { config, machine } = this.#parts;
     const people = machine.people();
-    if (config.signUp !== 'invited' || people?.registration !== 'open' || this.isPending) return [];
+    if (config.signUp !== 'invited' || people.registration !== 'open' || this.isPending) return [];
     return people.auditLog.some(isRegistrationStep) ? [] : [STILL_OPEN];
   }
 
@@ -75,8 +74,8 @@ export class InitialSignUp {
     const { config, machine, isLeader, catchUp, operate } = this.#parts;
     if (config.signUp !== 'invited' || nowMs < this.#nextStepAtMs || !isLeader()) return;
 
-    const entryCount = machine.people()?.auditEntryCount;
-    if (entryCount === undefined || entryCount === this.#checkedEntryCount) return;
+    const entryCount = machine.people().auditEntryCount;
+    if (entryCount === this.#checkedEntryCount) return;
     if (this.#nextCommand() === null) {
       this.#checkedEntryCount = entryCount;
       return;
@@ -95,23 +94,20 @@ export class InitialSignUp {
   }
 
   #nextCommand(): OperatorCommand | null {
-    const people = this.#parts.machine.people();
-    if (people === null) return null;
-
     // The invitation goes first, so that its link works once the cluster reports the new mode.
     const invitation = this.#invitationToCreate();
     if (invitation !== null) return invitation;
     if (this.isPending) return { kind: 'registration', registration: 'invited' };
 
     // A deposed leader passes its unconfirmed command on to its successor, so a step can arrive late.
+    const people = this.#parts.machine.people();
     return revokeDuplicate(people) ?? restoreOperatorsChoice(people);
   }
 
   #invitationToCreate(): OperatorCommand | null {
     const { signUp, firstInvitationHash: key } = this.#parts.config;
     if (signUp !== 'invited' || key === undefined || !this.#isChatNew()) return null;
-    const people = this.#parts.machine.people();
-    if (people !== null && !wasNeverDone(people, isInvitationStep)) return null;
+    if (!wasNeverDone(this.#parts.machine.people(), isInvitationStep)) return null;
 
     const { days, note } = FIRST_INVITATION;
     return { kind: 'invite', key, uses: 1, forMs: days * DAY_MS, note };
@@ -120,8 +116,7 @@ export class InitialSignUp {
   /** Accounts show that a chat is in use, unless an operator has added them during its creation. */
   #isChatNew(): boolean {
     const { machine, isBeingCreated } = this.#parts;
-    const accountsEver = machine.people()?.lastAccountIndex ?? machine.counts().accounts;
-    return accountsEver === 0 || isBeingCreated();
+    return machine.people().lastAccountIndex === 0 || isBeingCreated();
   }
 }
 

@@ -63,11 +63,6 @@ export interface MembershipMonitorParts {
   readonly reportedAddresses: () => readonly MemberAddresses[];
   /** The limits of the chat that are in force. */
   readonly limits: () => ChatLimits;
-  /**
-   * Whether operators can change most limits at run time. If so, the configured limits only apply to new
-   * clusters, and may differ from those in force.
-   */
-  readonly canLimit?: () => boolean;
   /** Whether the log is known to be up to date. A log that is behind may list old members. */
   readonly isCurrent: () => boolean;
   readonly wallTimeMs: () => number;
@@ -104,8 +99,8 @@ export class MembershipMonitor {
    * be up to date.
    */
   get ignoredLimits(): string | null {
-    const { config, limits, canLimit } = this.#parts;
-    return this.#wasCurrent ? ignoredLimitsWarning(config, limits(), canLimit?.() === true) : null;
+    const { config, limits } = this.#parts;
+    return this.#wasCurrent ? ignoredLimitsWarning(config, limits()) : null;
   }
 
   /** When this process took or received its newest snapshot, ISO 8601; null if it has not. */

@@ -30,17 +30,8 @@ import { assessRemoval, type FileSurvey, type RemovalRisk } from '../uploads/rem
 export interface SurveySource {
   /** The files that messages refer to, as of the last applied entry. */
   referencedFiles(): FileSurvey['files'];
-  /**
-   * Lists the files of a member, which may be this node. Rejects if the member does not respond.
-   * @param wanted the files to ask for, if the member is too old to list its own.
-   * @param earlier what the member had at the last survey.
-   */
-  inventoryOf(
-    node: NodeId,
-    check: InventoryCheck,
-    wanted: FileSurvey['files'],
-    earlier?: Inventory,
-  ): Promise<Inventory>;
+  /** Lists the files of a member, which may be this node. Rejects if the member does not respond. */
+  inventoryOf(node: NodeId, check: InventoryCheck): Promise<Inventory>;
 }
 
 export interface RemovalGuardParts {
@@ -235,7 +226,7 @@ export class RemovalGuard {
     let busyMs = 0;
     const collect = async ({ id }: ClusterMember): Promise<void> => {
       const check = verifiers.includes(id) ? 'checksums' : 'sizes';
-      const listing = source.inventoryOf(id, check, files, last?.inventories.get(id));
+      const listing = source.inventoryOf(id, check);
       const inventory = await this.#whileAlive(id, listing);
       if (inventory === null) return;
       inventories.set(id, inventory);

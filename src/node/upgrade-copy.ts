@@ -74,7 +74,11 @@ async function copyDurably(from: string, to: string): Promise<void> {
   adoptPath(to);
 
   const file = await open(to, 'r+');
-  await file.sync().finally(() => file.close());
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }
 
 /** Reminds the operator of the copies, because they keep the messages that users delete later. */

@@ -24,7 +24,7 @@ export const STEPS_PER_TURN = 4;
 
 export interface ActivityBuilderParts {
   /** The views of the current state. They are another object after a snapshot has replaced the state. */
-  readonly views: () => ConversationViews | null;
+  readonly views: () => ConversationViews;
   /** Whether the node has applied the log up to its own start. */
   readonly hasCaughtUp: () => boolean;
   readonly nowMs: () => number;
@@ -65,8 +65,8 @@ export class ActivityBuilder {
 
   /** Starts or drops a build. Call this about ten times a second. */
   poll(): void {
-    const views = this.#isStopped ? null : this.#parts.views();
-    if (views === null) return;
+    if (this.#isStopped) return;
+    const views = this.#parts.views();
 
     const nowMs = this.#parts.nowMs();
     if (views.takeActivityDemand()) this.#demandedUntilMs = nowMs + DEMAND_LASTS_MS;

@@ -171,7 +171,7 @@ const NEW_CLUSTER_LIMITS = settingsWithScope('new-cluster')
 const isConversationLimit = (key: LimitKey): key is LimitKey & keyof ConversationLimits =>
   key in DEFAULT_CONVERSATION_LIMITS;
 
-/** Whether it is a limit of the whole chat that `conclave limits` changes, if the chat's rules allow that. */
+/** Whether it is a limit of the whole chat that `conclave limits` changes. */
 const isChangeableChatLimit = (key: LimitKey): key is LimitKey & ChatLimitName =>
   CHAT_LIMITS.some((name) => name === key);
 
@@ -188,12 +188,12 @@ const EARLIER_DEFAULTS = {
 
 /**
  * Returns a sentence with the command that applies the limits edited in the file; null if none is needed.
- * `inForce` holds the current limits, as far as they are known. Pure.
+ * `inForce` holds the current limits. Pure.
  */
 export function limitsCommandHint(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
   atStart: ClusterConfig['limits'],
-  inForce: Partial<ConversationLimits & ChatLimits & { readonly whenFull: WhenFull | null }>,
+  inForce: ConversationLimits & ChatLimits & { readonly whenFull: WhenFull },
 ): string | null {
   const changeable = [
     ...NEW_CLUSTER_LIMITS.filter(isConversationLimit),
@@ -202,7 +202,7 @@ export function limitsCommandHint(
 
   const keys: LimitKey[] = changeable.filter((key) => {
     const inFile = limits[key];
-    const current = inForce[key] ?? inFile;
+    const current = inForce[key];
     if (inFile === current) return false;
 
     // The file differs from the cluster. That needs a hint if the operator has edited the file, but not if
@@ -216,7 +216,7 @@ export function limitsCommandHint(
 
   // The shipped files have gained `whenFull` for new clusters, so only an edit since the start counts.
   const isModeEdited = limits.whenFull !== undefined && limits.whenFull !== atStart.whenFull;
-  if (isModeEdited && inForce.whenFull && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
+  if (isModeEdited && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
   if (keys.length === 0) return null;
 
   const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');
@@ -225,7 +225,7 @@ export function limitsCommandHint(
 
 /**
  * Describes configured limits that differ from those fixed when the cluster was created; null if there are
- * none. With `canChange`, the limits that `conclave limits` can change do not count as fixed. Pure.
+ * none. The limits that `conclave limits` can change do not count as fixed. Pure.
  *
  * The memory limit is not compared, because it also depends on the heap of the node that created the cluster.
  * It has its own warning when it is nearly reached.
@@ -233,17 +233,12 @@ export function limitsCommandHint(
 export function ignoredLimitsWarning(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
   inForce: ChatLimits,
-  canChange: boolean,
 ): string | null {
   const isChatLimit = (key: LimitKey): key is LimitKey & keyof ChatLimits => key in inForce;
-  const isFixed = (key: LimitKey): boolean => !canChange || !isChangeableChatLimit(key);
-  const fixedLimits = NEW_CLUSTER_LIMITS.filter(isChatLimit).filter(isFixed);
+  const fixedLimits = NEW_CLUSTER_LIMITS.filter(isChatLimit).filter((key) => !isChangeableChatLimit(key));
 
   const differences = fixedLimits
     .filter((key) => limits[key] !== inForce[key])
-    // Say nothing if the file has the default of `storedMessages`. Earlier releases created clusters with a
-    // lower default, so the difference is no edit.
-    .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
 

@@ -337,14 +337,13 @@ export class HttpPeers implements FilePeers {
     throw new Error(`answered ${response.statusCode}`);
   }
 
-  /** Lists a node's files; null if its release cannot do that. */
-  async inventoryOf(node: NodeId, check: InventoryCheck): Promise<Inventory | null> {
+  /** Lists a node's files. */
+  async inventoryOf(node: NodeId, check: InventoryCheck): Promise<Inventory> {
     const request = await this.#beginRequest(node, 'GET', INVENTORY_PATH.slice(1));
     request.setHeader(CHECK_HEADER, check);
     const response = await responseOf(request.end());
     const body = await readText(response, MAX_INVENTORY_BYTES);
 
-    if (response.statusCode === 404) return null;
     if (response.statusCode !== 200 || body === null) throw new Error(`answered ${response.statusCode}`);
     return InventoryBody.parse(JSON.parse(body));
   }
