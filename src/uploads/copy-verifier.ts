@@ -27,7 +27,7 @@ export interface OpenFile {
  */
 export type OnVerdict = (isIntact: boolean) => void;
 
-/** Opens a copy on this disk or on another node, and returns `withCheck` of it. */
+/** Opens a copy on this disk, and returns `withCheck` of it. */
 type OpenChecked = (id: string, onVerdict: OnVerdict) => Promise<OpenFile | null>;
 
 interface Copy {

@@ -143,12 +143,7 @@ describe('the order of settings', () => {
   });
 
   it('follows the declarations in the warning, which omits limits that a command changes', () => {
-    // The last argument of `ignoredLimitsWarning` says whether the cluster can change limits with a command.
     const namesIn = (warning: string | null) => warning?.match(/limits\.\w+/g);
-    expect(namesIn(ignoredLimitsWarning(edited, inForce, false))).toEqual([
-      'limits.accounts',
-      'limits.clientsPerAccount',
-    ]);
-    expect(namesIn(ignoredLimitsWarning(edited, inForce, true))).toEqual(['limits.clientsPerAccount']);
+    expect(namesIn(ignoredLimitsWarning(edited, inForce))).toEqual(['limits.clientsPerAccount']);
   });
 });

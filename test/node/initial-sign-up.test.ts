@@ -40,11 +40,7 @@ async function lead(chat: Chat, { commits = Infinity, isBeingCreated = false } =
 }
 
 const summaryOf = ({ machine }: Chat): string =>
-  `${machine.people()?.registration}, ${machine.people()?.invitations.length} valid`;
-
-it('InitialSignUp is pending under version 1 of the rules, which has no invitations', async () => {
-  expect((await lead(new Chat({}, { version: 1 }))).isPending).toBe(true);
-});
+  `${machine.people().registration}, ${machine.people().invitations.length} valid`;
 
 describe.each([
   ['newest', () => new Chat()],

@@ -2,21 +2,24 @@
 
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../src/chat/state/conversation.ts';
+import { FLOOR } from '../../src/chat/version-table.ts';
 import { InitialUpgrade, type InitialUpgradeParts } from '../../src/node/initial-upgrade.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const IN_FILE = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500 };
-const FINISHED = { rules: 9, whenFull: 'refuse', limits: IN_FILE };
+/** The newest version of the stub's release. */
+const NEXT = FLOOR + 1;
+const FINISHED = { rules: NEXT, whenFull: 'refuse', limits: IN_FILE };
 
 function newCluster() {
   const folderPath = temporaryFolder();
-  const state = { rules: 1, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS };
+  const state = { rules: FLOOR, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS };
 
   /** Runs a node for a while. Only its first `commits` steps reach the log. */
   function run({
     isFirstStart = false,
     commits = Infinity,
-    newest = 9,
+    newest = NEXT,
     clusterId = 'a' as string | null,
     hasCaughtUp = true,
   }) {
@@ -33,9 +36,12 @@ function newCluster() {
     };
     const machine = {
       newestBehaviour: newest,
-      conversations: () => (state.rules === 1 ? null : state),
+      conversations: () => state,
+      get rulesVersion() {
+        return state.rules;
+      },
       get whenFull() {
-        return state.rules < 9 ? null : state.whenFull;
+        return state.whenFull;
       },
     };
     const commands = {
@@ -67,7 +73,7 @@ describe('InitialUpgrade', () => {
 
     const empty = run({ clusterId: null });
     expect([3_000, 40_000].map((nowMs) => empty.isUnderWay(nowMs))).toEqual([true, false]);
-    state.rules = 9;
+    state.rules = NEXT;
     expect(empty.isUnderWay(3_000)).toBe(false);
   });
 
@@ -78,12 +84,15 @@ describe('InitialUpgrade', () => {
     expect(state).toEqual(FINISHED);
   });
 
-  it('does not switch a cluster that was created before version 9, and upgraded', () => {
+  it('waits until Raft has raised the cluster to the floor', () => {
     const { state, run } = newCluster();
-    run({ isFirstStart: true, newest: 8 });
-    state.rules = 9;
+    state.rules = 1;
+    run({ isFirstStart: true });
+    expect(state).toEqual({ rules: 1, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS });
+
+    state.rules = FLOOR;
     run({});
-    expect(state).toEqual({ ...FINISHED, whenFull: 'delete-oldest' });
+    expect(state).toEqual(FINISHED);
   });
 
   it("keeps an operator's choice when a node returns that missed the end", () => {
@@ -96,12 +105,12 @@ describe('InitialUpgrade', () => {
 
   it.each([
     ['in a restored cluster', { clusterId: 'b' }],
-    ['with a newer release', { newest: 10 }],
+    ['with a newer release', { newest: NEXT + 1 }],
     ['before the node has caught up', { hasCaughtUp: false }],
   ])('does not continue %s', (_, restart) => {
     const { state, run } = newCluster();
     run({ isFirstStart: true, commits: 0 });
     run(restart);
-    expect(state.rules).toBe(1);
+    expect(state.rules).toBe(FLOOR);
   });
 });

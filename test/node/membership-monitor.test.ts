@@ -2,8 +2,8 @@
  * `MembershipMonitor` compares the configuration file with the cluster state in the Raft log, and logs
  * warnings.
  *
- * `isCurrent` says whether the node has caught up with the log, and `canLimit` whether the cluster supports
- * changing limits with a command. Bootstrap (`cluster-founded`) is the creation of a new cluster.
+ * `isCurrent` says whether the node has caught up with the log. Bootstrap (`cluster-founded`) is the
+ * creation of a new cluster.
  */
 
 import { pino } from 'pino';
@@ -75,16 +75,15 @@ describe('MembershipMonitor with a chat limit changed in the file', () => {
   it('warns once that the limit from bootstrap still applies', () => {
     const members = [1, 2, 3].map((n) => ({ id: nodeId(`n${n}`), peer: '', client: '', http: '' }));
 
-    // The first monitor only supplies the configuration. The file has the default of 200,000 accounts, and
-    // the cluster's limit is 2.
+    // The first monitor only supplies the configuration. The file has the default, and the cluster has 2.
     const { config } = createMonitor(3, { members: () => members, isCurrent: () => true });
-    const limits = () => ({ ...chatLimits(config, 0), accounts: 2 });
+    const limits = () => ({ ...chatLimits(config, 0), clientsPerAccount: 2 });
     const { monitor, warnings } = createMonitor(3, { members: () => members, isCurrent: () => true, limits });
 
     monitor.check();
     monitor.check();
     expect(monitor.ignoredLimits).toBe(
-      '/srv/cluster.config.json changes limits that were fixed when the cluster was created: limits.accounts is 2, not 200000',
+      `/srv/cluster.config.json changes limits that were fixed when the cluster was created: limits.clientsPerAccount is 2, not ${config.limits.clientsPerAccount}`,
     );
     expect(warnings).toEqual([monitor.ignoredLimits]);
   });
@@ -93,7 +92,7 @@ describe('MembershipMonitor with a chat limit changed in the file', () => {
     const { config } = createMonitor(1, { members: () => [], isCurrent: () => true });
     const ignoredLimitsWith = (changes: object) => {
       const limits = () => ({ ...chatLimits(config, 0), ...changes });
-      const parts = { members: () => [], isCurrent: () => true, limits, canLimit: () => true };
+      const parts = { members: () => [], isCurrent: () => true, limits };
       const limitMonitor = createMonitor(1, parts).monitor;
       limitMonitor.check();
       return limitMonitor.ignoredLimits;

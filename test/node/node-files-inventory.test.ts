@@ -60,7 +60,7 @@ async function nodesWith(onN1: string, onN2: string, content = 'good') {
   };
   const [n1, n2] = [await start(N1, onN1), await start(N2, onN2)];
 
-  const inventory = (): Promise<Inventory> => n1.files.inventoryOf(N2, 'checksums', []);
+  const inventory = (): Promise<Inventory> => n1.files.inventoryOf(N2, 'checksums');
   const untilVerified = (): Promise<unknown> =>
     until('n2 has a verified copy', async () => {
       const { held, unverified } = await inventory();
@@ -85,17 +85,9 @@ describe("a member's inventory", () => {
     expect(readFileSync(n2.path, 'utf8')).toBe('good');
   });
 
-  it('is verified by the leader if the release of the member lists only sizes', async () => {
-    const { n1, n2, untilVerified } = await nodesWith('good', 'evil');
-    vi.spyOn(n1.files.peers, 'inventoryOf').mockImplementation(() => n2.files.inventoryOf(N2, 'sizes', []));
-
-    await untilVerified();
-    expect(readFileSync(n2.path, 'utf8')).toBe('good');
-  });
-
   it('names a file that is damaged everywhere', async () => {
     const { inventory } = await nodesWith('evil', 'evil');
-    await until('n2 has tried to repair it', async () => (await inventory()).beyondRepair?.includes(ID));
+    await until('n2 has tried to repair it', async () => (await inventory()).beyondRepair.includes(ID));
     expect((await inventory()).held.size).toBe(0);
   });
 
@@ -116,7 +108,7 @@ describe('a request for files', () => {
     const old = nodeId('old');
     members.push({ ...members[1]!, id: old });
 
-    await expect(n1.files.inventoryOf(old, 'sizes', [])).rejects.toThrow('421');
+    await expect(n1.files.inventoryOf(old, 'sizes')).rejects.toThrow('421');
     await expect(n1.files.peers.fetch(old, ID)).rejects.toThrow('421');
   });
 

@@ -47,11 +47,8 @@ test('notifies the old email address when an account changes to a different one'
   ]);
 });
 
-test.each([
-  [11, 'ordered'],
-  [12, 'refused'],
-])('under version %i, an address link works, and an earlier one is then %s', async (version, earlier) => {
-  const chat = new GuardedChat(version);
+test('an address link works, and an earlier one is then refused', async () => {
+  const chat = new GuardedChat();
   const { harness, accountMail } = chat.base;
   const node = new SsoAndMail({
     node: 'n1',
@@ -77,7 +74,7 @@ test.each([
     node.submitLinkCommand(body, (_outcome, result) => results.push(result?.kind));
     harness.settle();
   }
-  expect(results).toEqual(['ordered', earlier]);
+  expect(results).toEqual(['ordered', 'refused']);
 });
 
 test('records a reminder email in the log before the mail server confirms it', async () => {

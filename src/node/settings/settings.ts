@@ -14,7 +14,7 @@ import type { WhenFull } from '../../chat/state/when-full.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { settingsWithScope } from '../../config/declared-settings.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
-import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../../config/limits-schema.ts';
+import { CONNECTIONS_PER_ADDRESS, LimitsSchema } from '../../config/limits-schema.ts';
 import type { RaftSettings } from '../../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../../raft/driver/frames.ts';
 import { cutOffAfterMs } from '../../transport/pipe/leader-contact.ts';
@@ -193,7 +193,7 @@ const EARLIER_DEFAULTS = {
 export function limitsCommandHint(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
   atStart: ClusterConfig['limits'],
-  inForce: ConversationLimits & ChatLimits & { readonly whenFull: WhenFull },
+  inForce: Partial<ConversationLimits & ChatLimits & { readonly whenFull: WhenFull }>,
 ): string | null {
   const changeable = [
     ...NEW_CLUSTER_LIMITS.filter(isConversationLimit),
@@ -202,7 +202,7 @@ export function limitsCommandHint(
 
   const keys: LimitKey[] = changeable.filter((key) => {
     const inFile = limits[key];
-    const current = inForce[key];
+    const current = inForce[key] ?? inFile;
     if (inFile === current) return false;
 
     // The file differs from the cluster. That needs a hint if the operator has edited the file, but not if
@@ -216,7 +216,7 @@ export function limitsCommandHint(
 
   // The shipped files have gained `whenFull` for new clusters, so only an edit since the start counts.
   const isModeEdited = limits.whenFull !== undefined && limits.whenFull !== atStart.whenFull;
-  if (isModeEdited && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
+  if (isModeEdited && inForce.whenFull && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
   if (keys.length === 0) return null;
 
   const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');

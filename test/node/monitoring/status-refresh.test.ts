@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 describe('refreshing of cached status figures', () => {
   it('recounts the history lines of a large chat once a second, and no more often', () => {
-    const chat = new Chat({}, { version: 6 });
+    const chat = new Chat();
     const ann = chat.createUser('ann');
     // `found` creates a room. Ann's join is the first line of its history.
     chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
