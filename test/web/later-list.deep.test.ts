@@ -1,4 +1,4 @@
-/* The list of Later, and the buttons on a reminder's message. Each test has its own Mia, under version 12. */
+/* The list of Later, and the buttons on a reminder's message. Each test has its own Mia. */
 
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';

@@ -1,7 +1,6 @@
 /*
- * Browser tests of the features that came with version 6 of the chat rules: display names of rooms, profile
- * pictures, expiring statuses, quiet hours and invitations by users. `PushService` is a fake push service,
- * and a `Phone` can decrypt its notifications.
+ * Browser tests of display names of rooms, profile pictures, expiring statuses, quiet hours and invitations
+ * by users. `PushService` is a fake push service, and a `Phone` can decrypt its notifications.
  */
 
 import { fileURLToPath } from 'node:url';
@@ -363,35 +362,6 @@ describe('room display names and user profiles (needs Chromium)', () => {
     const notified = () => service.notices.map(({ body }) => phone.read(body) as { account: string });
     await until('ida is notified', () => notified().some(({ account }) => account === 'ida'));
     expect(notified()).toMatchObject([{ account: 'ida', conversation: '#kuche', room: '#Küche' }]);
-  });
-
-  it('hides these features if the cluster does not announce version 6 of the rules', async () => {
-    const context = await browser.newContext();
-    // Removes the notice with the rules version from the node's output.
-    await context.routeWebSocket(/\/pipe$/, (socket) => {
-      socket
-        .connectToServer()
-        .onMessage((lines) => socket.send(String(lines).replaceAll(/^!rules\|.*\n/gm, '')));
-    });
-    const jan = await Person.open(cluster, 'n1', 'jan', context);
-    const { page } = jan;
-    await jan.createAccount();
-    await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
-    await button(jan, 'New message').waitFor();
-
-    // Without display names, the room gets an ASCII name.
-    await button(jan, 'New room').click();
-    await page.getByLabel('Name', { exact: true }).fill('Büro 2');
-    await page.getByText('The room will be called #Buero-2.').waitFor();
-    await button(jan, 'Create').click();
-    await page.locator('[data-conversation="#Buero-2"]').waitFor();
-
-    await jan.openSettings('You');
-    await page.getByLabel('Status', { exact: true }).fill('At lunch');
-    expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);
-    await page.getByRole('tab', { name: 'Notifications' }).click();
-    await button(jan, 'Until morning').waitFor();
-    expect(await page.getByRole('dialog').innerText()).not.toContain('Quiet hours');
   });
 
   it('shows a banned user as Deactivated, and suggests them nowhere', async () => {

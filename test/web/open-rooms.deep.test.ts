@@ -38,7 +38,7 @@ describe('open rooms before joining (needs Chromium)', () => {
    * Opens the page for a new user, who is not in the new room of another user. That owner has posted the
    * message "Who has STOVE?" with the ID `first`, where `stove` is a word that no other test uses.
    */
-  async function setUp({ options = {}, isOlderNode = false, settings = 'all' } = {}) {
+  async function setUp({ options = {}, settings = 'all' } = {}) {
     count += 1;
     const [name, room] = [`user${count}`, `#room${count}`];
     const context = await browser.newContext(options);
@@ -49,8 +49,7 @@ describe('open rooms before joining (needs Chromium)', () => {
       const server = socket.connectToServer();
       socket.onMessage((lines) => {
         sentByPage.push(String(lines));
-        // An older node replies to `preview` as to any unknown word.
-        server.send(isOlderNode ? String(lines).replaceAll('|preview|', '|unknown|') : lines);
+        server.send(lines);
       });
     });
 
@@ -199,20 +198,6 @@ describe('open rooms before joining (needs Chromium)', () => {
     await refocus(page);
     await main.locator('.join-prompt').getByText('banned').waitFor();
     expect([await main.locator('.message').count(), await sidebarEntry.count()]).toEqual([0, 0]);
-    expect(user.errors).toEqual([]);
-  });
-
-  it('offers only Join on a node without preview, and searches the rooms of the user', async () => {
-    const { user, page, room, stove, main, row, joinButton } = await setUp({ isOlderNode: true });
-    await user.openConversation(room);
-    await main.locator('.join-prompt').getByText(`You are not in ${room} yet.`).waitFor();
-
-    await joinButton.click();
-    await row(`Who has ${stove}?`).waitFor();
-
-    await page.getByPlaceholder('Search').fill(stove);
-    await page.keyboard.press('Enter');
-    await page.locator('.found').filter({ hasText: stove }).waitFor();
     expect(user.errors).toEqual([]);
   });
 

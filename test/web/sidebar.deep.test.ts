@@ -2,7 +2,6 @@
 
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { launchWithRules } from '../support/cluster-before-upgrade.ts';
 import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -139,20 +138,6 @@ describe('the menu of a conversation (needs Chromium)', () => {
     await row(room).and(page.locator('.muted')).waitFor();
     expect(await page.getByRole('heading', { name: 'Favourites' }).count()).toBe(0);
     expect(new URL(page.url()).hash).toBe('');
-  });
-
-  it('offers only what version 7 of the rules has', async () => {
-    const old = await launchWithRules(7);
-    try {
-      const finn = await Person.open(old, 'n1', 'finn', browser);
-      await finn.createAccount();
-      await finn.page.locator('[data-name="#general"]').click({ button: 'right' });
-      await expect
-        .poll(() => finn.page.locator('.menu .item').allTextContents())
-        .toEqual(['Mute', 'Add to favourites', 'Copy link', 'Leave this room']);
-    } finally {
-      await old.remove();
-    }
   });
 });
 

@@ -1,6 +1,6 @@
 /*
- * Browser tests of the team's name and of inviting a team, on one node with version 8 of the rules and a mail
- * server. Mia is the administrator. The tests share her page, and run in order.
+ * Browser tests of the team's name and of inviting a team, on one node with a mail server. Mia is the
+ * administrator. The tests share her page, and run in order.
  */
 
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-/* Closing a direct conversation, which needs version 12 of the rules. */
+/* Closing a direct conversation. */
 
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -3,7 +3,6 @@
  * holiday, with unread rooms, threads, mentions, and direct and group conversations.
  */
 
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { Dice } from '../../simulation/world/dice.ts';
 import type { RealCluster } from '../../support/real-cluster.ts';
 import { Accounts } from './accounts.ts';
@@ -40,7 +39,6 @@ export interface LivedInChat extends Team, Missed {
   readonly hero: Login;
   /** Apart from these two and the guests, no account has a password. */
   readonly admin: Login;
-  /** This account exists only from version 12 of the rules on. */
   readonly guest: Login;
   readonly bots: readonly string[];
   readonly archivedRooms: readonly string[];
@@ -79,8 +77,7 @@ export async function fillLivedInChat(
     ...team.leavers.map((leaver) => `admin|ban|${leaver}|has left the company`),
   ]);
 
-  const rules = (await cluster.status('n1'))!.versions.behaviour;
-  if (rules >= VERSION_WITH.guests) await addGuests(accounts, operator, PASSWORD);
+  await addGuests(accounts, operator, PASSWORD);
 
   // A third of the colleagues stay online.
   const offline = team.colleagues.filter((_, index) => index % 3 !== 1);

@@ -34,7 +34,7 @@ export function useSpaceWarning(
   return lines.some((line) => line.includes(';whenFull=refuse')) ? 'spaceRunsOut' : null;
 }
 
-/** Warns of the limits that are nearly reached. An older node refuses the list, and nothing is shown. */
+/** Warns of the limits that are nearly reached. */
 export function NearLimits({ session }: Pick<ChatProps, 'session'>): JSX.Element | null {
   const { lines } = useList(session, 'limits');
   if (lines === null || lines.length === 0) return null;

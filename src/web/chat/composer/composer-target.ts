@@ -139,7 +139,7 @@ function useCurrentVersion(
   useEffect(() => {
     if (chosen !== null && quote === undefined)
       void session.annotations.loadQuote({ kind: 'text', about: chosen.id, conversation });
-  }, [chosen, quote === undefined, state.reloads, state.rules]);
+  }, [chosen, quote === undefined, state.reloads]);
 
   // While the quote is being loaded again, the last version stays.
   const last = useMemo((): { version: QuotedLine } => ({ version: chosen?.line ?? 'loading' }), [chosen]);

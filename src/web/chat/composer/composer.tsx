@@ -190,7 +190,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       {later.hints}
       {commands.statusLine}
       {question.renderLine(commands.submit)}
-      <TargetLines {...props} files={files} text={text} />
+      <TargetLines {...props} />
       {bytesLeft >= 0 && !isInFence && <MarkupHint text={text} />}
       {isInFence && hasKeyboard() && (
         <p class="hint" role="status">
@@ -431,11 +431,10 @@ function onEscape(event: FieldKeyEvent): void {
 }
 
 /** The lines above the field that show the reply or the edit. Escape presses a button with `data-closes`. */
-function TargetLines(props: ComposerProps & { readonly text: string }): JSX.Element {
-  const { text, files, quote, editing, editedLine } = props;
+function TargetLines(props: ComposerProps): JSX.Element {
+  const { quote, editing, editedLine } = props;
   const { onCancelReply, onDelete, onStopEditing, onResumeEdit } = props;
   const isEditedGone = editedLine !== 'loading' && existingLine(editedLine) === null;
-  const hasFilesThatCannotReply = files?.hasFiles === true && !files.canReply;
 
   return (
     <>
@@ -447,11 +446,6 @@ function TargetLines(props: ComposerProps & { readonly text: string }): JSX.Elem
             {say('cancel')}
           </button>
         </div>
-      )}
-      {quote !== null && hasFilesThatCannotReply && (
-        <p class="hint" role="status">
-          {say(text.trim() === '' ? 'replyNeedsText' : 'filesFollowReply')}
-        </p>
       )}
       {editing !== null && (
         <div class="editing">

@@ -110,12 +110,6 @@ export function useSlashCommands(props: SlashCommandsProps): {
     if (command.kind === 'post') return post(command.text);
     if (command.kind === 'remind') return props.onRemind(command.note);
 
-    // `/remind` is unknown until the cluster's version is. Its private note is never offered as a message.
-    if (command.kind === 'unknown' && command.name.toLowerCase() === 'remind') {
-      const why = session.state.value.isLoaded ? commandErrorText(command) : say('remindNeedsConnection');
-      return setFeedback({ text: why, forText: text });
-    }
-
     // An error is shown at once, unless the command names people. `runCommand` then loads their profiles and
     // parses it again, which may succeed. The same goes for a room's name before the rooms are loaded.
     const mayNeedRooms = command.kind === 'usage' && !session.state.value.isLoaded;

@@ -14,7 +14,6 @@ interface QuotaWarningProps {
 
 /** Warns in the composer if the attached files bring the user's own files close to `filesOfSenderMB`. */
 export function QuotaWarning({ session, files }: QuotaWarningProps): JSX.Element | null {
-  // The line stays empty with an older node, which does not know the query.
   const [line, setLine] = useState('');
   useAsyncEffect([session, files.length], async (isCurrent) => {
     const { lines } = await session.request('quota');

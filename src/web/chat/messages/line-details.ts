@@ -22,5 +22,5 @@ export function useDetailsOfLines({ name, conversation, state, session }: OpenCo
     const authors = lines.map(({ from }) => from);
     void session.people.ensure(isRoom(name) ? authors : [name, ...authors]);
     if (state.isLoaded) void session.lists.findRenamedRooms(lines.map(({ text }) => text));
-  }, [session, name, pages, older, state.reloads, state.rules, state.isLoaded]);
+  }, [session, name, pages, older, state.reloads, state.isLoaded]);
 }

@@ -7,7 +7,7 @@ import type { ChatState } from '../model/chat-state.ts';
 
 /** What the user can do with a message. */
 export interface MessageActions {
-  /** Whether the cluster supports reactions, and the user has joined the conversation. */
+  /** Whether the user has joined the conversation. */
   readonly mayReact: boolean;
   /** The profiles of the authors. */
   readonly people: ChatState['people'];

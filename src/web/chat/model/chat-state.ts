@@ -93,13 +93,8 @@ export interface ChatState {
   readonly reloads: number;
   /** The new names of rooms that were renamed while the page was open, by `keyOf` the old names. */
   readonly renamed: ReadonlyMap<string, string>;
-  /**
-   * The highest version of the server's chat logic (its rules) that the cluster is known to run; 0 if
-   * unknown. It determines the available features, which `supports` tests.
-   */
+  /** The version of the rules that the cluster has reported, which `supports` tests; 0 until it has. */
   readonly rules: number;
-  /** The version that the cluster reported on this browser's last visit; 0 if there was none. */
-  readonly savedRules: number;
   /** Empty if the team has no name. */
   readonly teamName: string;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
@@ -109,9 +104,7 @@ export interface ChatState {
   readonly ownAccount: OwnAccount;
   /** Search results, with their current text; null if there is no search, or no reply yet. */
   readonly found: readonly ConversationLine[] | null;
-  /**
-   * The user's mentions and thread replies; null if not loaded yet, or if the cluster does not support them.
-   */
+  /** The user's mentions and thread replies; null if not loaded yet. */
   readonly activity: Activity | null;
   /** The user's saved messages, reminders and scheduled posts. */
   readonly later: readonly LaterItem[];
@@ -165,7 +158,6 @@ export const emptyState: ChatState = {
   reloads: 0,
   renamed: new Map(),
   rules: 0,
-  savedRules: 0,
   teamName: '',
   quietUntil: '',
   quietHours: '',

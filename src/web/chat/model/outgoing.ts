@@ -4,11 +4,11 @@
  * - `3|TO|TEXT` for a plain message
  * - `reply|ID|TEXT`, `comment|ID|TEXT` (a reply that stays in its thread) and `edit|ID|TEXT`
  * - `delete|ID`, `react|ID|EMOJI` and `unreact|ID|EMOJI`
- * - `file|TO|FILE|CAPTION`, and `answer|ID|FILE|CAPTION` for a reply with a file
  * - `files|TARGET|FILES|CAPTION`, where the target is a conversation, `reply=ID` or `comment=ID`
+ * - `file|TO|FILE|CAPTION` and `answer|ID|FILE|CAPTION`, which the pages of earlier releases have saved
  * - `schedule|TO|TIME|TEXT`, `remind|TIME|ID|TEXT`, `later-change|N|TIME|TEXT`, `later-drop|N` and `save|ID`
  *
- * From version 11 of the rules on, a new message has the prefix `seen|ID|`, and reads no line after that one.
+ * A new message has the prefix `seen|ID|`, and reads no line after that one. An earlier page's may lack it.
  */
 
 import { refusalSentence } from './conversation.ts';

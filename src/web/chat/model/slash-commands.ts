@@ -10,7 +10,7 @@ import {
   type NameResolver,
 } from '../../../chat/text/names.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
-import { emptyState } from './chat-state.ts';
+import { emptyState, type ChatState } from './chat-state.ts';
 import { isRoom, keyOf } from './conversation.ts';
 import { supports, type Feature } from './features.ts';
 import { isGuestUser, type RoleState } from './guests.ts';
@@ -142,7 +142,7 @@ export const SLASH_COMMANDS = [
   { names: ['shrug'], help: 'slashShrug', read: (rest) => ({ kind: 'post', text: `${rest} ${SHRUG}`.trim() }) },
   { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', nameWords: 1, read: parseMessage },
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
-  { names: ['remind'], help: 'slashRemind', feature: 'later', read: (note) => ({ kind: 'remind', note }) },
+  { names: ['remind'], help: 'slashRemind', read: (note) => ({ kind: 'remind', note }) },
   { names: ['join', 'j'], help: 'slashJoin', isForMembers: true, read: parseJoin },
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
   { names: ['invite'], help: 'slashInvite', isForMembers: true, needsRoom: true, nameWords: MAX_NAMES, read: parseInvite },
@@ -159,7 +159,10 @@ export const SLASH_COMMANDS = [
 
 type KnownCommand = (typeof SLASH_COMMANDS)[number];
 
-export const isAvailable = ({ feature, isForMembers }: SlashCommand, state: RoleState): boolean =>
+/** The part of the state that decides which commands the user has. */
+type CommandState = RoleState & Pick<ChatState, 'rules'>;
+
+export const isAvailable = ({ feature, isForMembers }: SlashCommand, state: CommandState): boolean =>
   (feature === undefined || supports(state, feature)) && !(isForMembers && isGuestUser(state));
 
 /** Why a command cannot run. Its text stays in the field. */
@@ -192,7 +195,7 @@ export function personWordsIn(text: string): readonly string[] {
 export function readSlashCommand(
   text: string,
   conversation: string,
-  known: KnownNames & Partial<RoleState> = emptyState,
+  known: KnownNames & Partial<CommandState> = emptyState,
 ): Effect | CommandError | AmbiguousName | null {
   const [start, slashes, name = ''] = COMMAND_START.exec(text) ?? [];
   if (start === undefined) return null;

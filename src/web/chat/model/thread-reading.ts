@@ -5,7 +5,7 @@
 
 import { isMarked, threadMarkOf } from '../../../chat/text/entry-marks.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { hasThreadMarks, mayLackUnread, unreadEntries, type Activity } from './activity.ts';
+import { mayLackUnread, unreadEntries, type Activity } from './activity.ts';
 import type { ChatState } from './chat-state.ts';
 import { isText, keyOf } from './conversation.ts';
 import { isUnopenedComment } from './new-replies.ts';
@@ -40,10 +40,9 @@ function lastSeenId(activity: Activity, thread: ShownThread, me: string): number
   const { lines, readAtOpening } = thread;
   const { done } = activity;
 
-  // Before version 12, the last reply that was opened is marked alone. From then on, that marks a mention.
+  // Marks from before version 12 name the last reply that was opened. On an entry, a mark reads only that.
   const isEntry = (id: number): boolean => activity.lines.some((entry) => entry.id === id);
-  const isLastOpened = (id: number): boolean =>
-    done.also.includes(id) && !(hasThreadMarks(done) && isEntry(id));
+  const isLastOpened = (id: number): boolean => done.also.includes(id) && !isEntry(id);
   // A reply shows that its author had seen the thread, unless it has crossed others on its way.
   const last = lines.findLast(
     ({ id, from, isCrossed }) => (keyOf(from) === keyOf(me) && !isCrossed) || isLastOpened(id),
@@ -66,10 +65,7 @@ export function unreadInThread(state: ChatState, thread: ShownThread): readonly 
 
   // The page loads a bounded number of unread entries. A thread's mark must not pass one that it lacks.
   const mayBeUnloadedEntry = ({ id, from }: ConversationLine): boolean =>
-    hasThreadMarks(done) &&
-    mayLackUnread(activity, id) &&
-    keyOf(from) !== keyOf(me) &&
-    !isMarked(done, id, root);
+    mayLackUnread(activity, id) && keyOf(from) !== keyOf(me) && !isMarked(done, id, root);
   const isUnread = (line: ConversationLine): boolean =>
     entryIds.has(line.id) ||
     (line.id > seenUpTo && isUnopenedComment(line, root, me, done)) ||

@@ -110,7 +110,7 @@ function useAuthorsAndQuotes(
       const { conversation } = group.newest;
       void session.annotations.loadQuote({ kind: 'text', about: quotedIdOf(group), conversation });
     }
-  }, [session, groups, state.reloads, state.rules]);
+  }, [session, groups, state.reloads]);
 }
 
 /**

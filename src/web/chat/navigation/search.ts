@@ -6,16 +6,17 @@
 
 import { ambiguousName, readLeadingName, type AmbiguousName } from '../../../chat/text/names.ts';
 import { parseUtcTime, takeLinkFilter } from '../../../chat/text/search-terms.ts';
+import type { TimePosition } from '../../../chat/text/time-position.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
-import { type RoleState } from '../model/guests.ts';
+import type { RoleState } from '../model/guests.ts';
 import { mayPreview } from '../model/membership.ts';
 import { knownNames } from '../model/names.ts';
 import { colleaguesFirst, matchPeople } from '../model/people-order.ts';
 import { markedName } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { FIRST_PAGE, requestSearchPage, withSearchPage, type SearchCursor } from '../session/search-pages.ts';
+import { requestSearchPage, withSearchPage } from '../session/search-pages.ts';
 
 /** The parts of a search. Empty ones are ignored. */
 export interface SearchFields {
@@ -233,7 +234,7 @@ export function filterWarnings(typed: string, state: SearchState): readonly stri
     const [, filter = '', name = ''] = FILTER.exec(term) ?? [];
     if (term === firstIn) return searchedIn(name, state) ? [] : say('noConversationCalled', { name });
     if (/^from$/i.test(filter)) {
-      // A cluster without profiles does not tell the page who exists.
+      // Until the profiles are loaded, the page cannot tell who exists.
       const mayExist = state.people.size === 0 || state.people.has(keyOf(name));
       return mayExist ? [] : say('nobodyIsCalled', { name });
     }
@@ -256,7 +257,7 @@ let currentSearch = '';
 
 export interface SearchOutcome {
   /** Where the search continues; null if it is complete. */
-  readonly next: SearchCursor | null;
+  readonly next: TimePosition | null;
   /** Why the page was not loaded; empty if it was. */
   readonly problem: string;
 }
@@ -268,7 +269,7 @@ export interface SearchOutcome {
 export async function search(
   session: ChatSession,
   typed: string,
-  cursor = FIRST_PAGE,
+  cursor: TimePosition | null = null,
 ): Promise<SearchOutcome | null> {
   const { state, request } = session;
   currentSearch = typed;
@@ -296,12 +297,11 @@ export async function search(
   );
   if (currentSearch !== typed) return null;
 
-  const isFirstPage = cursor === FIRST_PAGE;
-  setFound(withSearchPage(isFirstPage ? [] : (state.value.found ?? []), lines));
+  setFound(withSearchPage(cursor === null ? [] : (state.value.found ?? []), lines));
   if (reply.code === 'ok') return { next, problem: '' };
 
   // A later page that has failed can be requested again.
-  return { next: isFirstPage ? null : cursor, problem: session.explain(reply.text) };
+  return { next: cursor, problem: session.explain(reply.text) };
 }
 
 /** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */

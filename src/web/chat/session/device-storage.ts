@@ -47,7 +47,6 @@ const DEVICE_KEY = 'conclave.device.';
 const HOLDER_KEY = 'conclave.holder.';
 /** Only release 1.0 writes it. It can hold the text of messages, so it is removed with its device. */
 const POSTS_KEY = 'conclave.posts.';
-const RULES_KEY = 'conclave.rules';
 
 /** A successor is stored as a device, so that a sign-out finds it, also in a tab of an earlier release. */
 const SUCCESSOR_SUFFIX = '.next';
@@ -132,19 +131,6 @@ export class DeviceStorage {
       this.#storage.setItem(DEVICE_KEY + successorOf(name), JSON.stringify(successor));
     } catch {
       // The storage is full, so that tab asks for a sign-in.
-    }
-  }
-
-  /** The version of the rules that the cluster reported last; 0 if it never has. */
-  get rules(): number {
-    return Number(this.#storage.getItem(RULES_KEY));
-  }
-
-  saveRules(version: number): void {
-    try {
-      this.#storage.setItem(RULES_KEY, String(version));
-    } catch {
-      // The storage is full, so the next page learns the version only once it is connected.
     }
   }
 

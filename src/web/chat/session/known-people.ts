@@ -5,7 +5,7 @@
 
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
-import { isGuestUser, mayHaveGuests, ownRole } from '../model/guests.ts';
+import { isGuestUser, ownRole } from '../model/guests.ts';
 import type { ChatSession } from './chat-session.ts';
 import { paced } from './scheduling.ts';
 
@@ -45,7 +45,7 @@ export class KnownPeople {
     if (kind === 'joined' || kind === 'left' || isFromStranger) this.onChange();
 
     // A member's sidebar must show whether the sender is a guest.
-    if (isFromStranger && mayHaveGuests(state)) void this.#parts.people.ensure([conversation]);
+    if (isFromStranger) void this.#parts.people.ensure([conversation]);
   }
 
   async #load(): Promise<void> {

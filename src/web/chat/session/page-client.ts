@@ -61,8 +61,6 @@ const ENTER_TIMEOUT_MS = MINUTE_MS;
 const MAX_LOGIN_ATTEMPTS = 3;
 /** A command number that no page reaches by counting. */
 const FAR_NUMBER = 2 ** 40;
-/** How often a program checks whether its cluster supports devices by now. */
-const REPLACE_PROGRAM_EVERY_MS = 5_000;
 /** How long a tab waits for its copy of the storage to show another tab's writes. */
 const STORAGE_LAG_MS = 1_000;
 /** The logouts that a command of another tab can cause. */
@@ -126,7 +124,6 @@ export class PageClient {
   /** The end of the last task that needs a new ID. They run one at a time. */
   #lastTask: Promise<unknown> = Promise.resolve();
   readonly #waitingForChange: (() => void)[] = [];
-  #programTimer: ReturnType<typeof setTimeout> | undefined;
   #isStopped = false;
 
   constructor({ name, saved }: Device, devices: DeviceStorage, events: PageClientEvents) {
@@ -182,19 +179,15 @@ export class PageClient {
   }
 
   /**
-   * Replaces this client if it is logged in as a program, which receives no rooms. A page becomes one on a
-   * cluster without devices, and an ID keeps its kind.
+   * Replaces this client if it is logged in as a program, which receives no rooms. An earlier page may
+   * have stored such a client, and an ID keeps its kind.
    */
   replaceProgram(): void {
     void this.#inTurn(async () => {
-      clearTimeout(this.#programTimer);
       if (this.#shell.as === 'device' || this.#shell.login === null) return;
 
-      // Such a cluster has no login codes either.
       const refusal = await this.#moveLogin();
-      if (refusal?.code === 'invalid')
-        this.#programTimer = setTimeout(() => this.replaceProgram(), REPLACE_PROGRAM_EVERY_MS);
-      else if (refusal !== null) await this.#switchWhenSettled(null);
+      if (refusal !== null) await this.#switchWhenSettled(null);
     });
   }
 
@@ -320,8 +313,7 @@ export class PageClient {
     this.#shell.start();
     void oldShell.close(0);
 
-    // An ID that has sent any command may have a login, as after an aborted sign-in. A cluster before version
-    // 10 refuses to end it.
+    // An ID that has sent any command may have a login, as after an aborted sign-in.
     if (old !== null && old.nextNumber > 1 && old.clientId !== next?.clientId)
       void this.#requestOnce(`sign-out|clients|${old.clientId}`);
     for (const { refusal, answer } of move?.postponed ?? []) void this.#send(refusal.line, answer);

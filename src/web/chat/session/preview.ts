@@ -17,8 +17,8 @@ const POLL_MS = 10_000;
 const POLLS_PER_RELOAD = 6;
 /** The most lines that a node returns. After more new lines than this, the room is loaded again. */
 const MAX_LINES = 100;
-/** The codes of replies that end a preview. An older node replies `invalid`. */
-const REFUSALS: ReadonlySet<string> = new Set(['denied', 'not-found', 'invalid']);
+/** The codes of replies that end a preview. */
+const REFUSALS: ReadonlySet<string> = new Set(['denied', 'not-found']);
 
 /** Maintains the conversation of one previewed room in the page's state. */
 export class Preview {
@@ -128,10 +128,7 @@ function withMissedLines(
   return [...missed, ...later].sort((a, b) => a.id - b.id).reduce(withLine, { ...conversation, pages });
 }
 
-/**
- * Previews a room while the user may. The result is `none` for a member, and if the node refuses the preview
- * or is too old for it.
- */
+/** Previews a room while the user may. The result is `none` for a member, and if the node refuses it. */
 export function usePreview(
   name: string,
   state: ChatState,

@@ -9,15 +9,11 @@ const TIMEOUT_MS = 15_000;
 /**
  * Ends the logins of these devices. It uses a new client, because the tab's own would first send the unsent
  * messages, which the user has chosen to discard.
- * @returns `unsupported` for a cluster before version 10.
  */
-export async function endLoginsOf(
-  devices: readonly Pick<Device, 'saved'>[],
-): Promise<'ended' | 'unsupported' | 'unknown'> {
+export async function endLoginsOf(devices: readonly Pick<Device, 'saved'>[]): Promise<'ended' | 'unknown'> {
   const clientIds = new Set(devices.flatMap(({ saved }) => saved?.clientId ?? []));
   const { reply, close } = await requestAsNewClient(['sign-out|clients', ...clientIds].join('|'), TIMEOUT_MS);
   await close();
 
-  if (reply?.code === 'invalid') return 'unsupported';
   return reply?.code === 'ok' ? 'ended' : 'unknown';
 }

@@ -131,9 +131,8 @@ async function requestDespiteIntruder(client: PageClient, line: string): Promise
   const reply = await client.requestWithNewId(line, { ifMoveFails: 'refuse' });
   if (refusalIn(reply.text)?.reason !== 'no-pass') return reply;
 
-  // Before version 10, only the change of the password itself can end that login.
-  const { code } = await client.request('sign-out|others');
-  return code === 'invalid' ? client.request(line) : client.requestWithNewId(line, { ifMoveFails: 'refuse' });
+  await client.request('sign-out|others');
+  return client.requestWithNewId(line, { ifMoveFails: 'refuse' });
 }
 
 /** Returns a new login for each device that still needs one, by its name. Removes the other devices. */

@@ -43,15 +43,13 @@ export const Item = ({ icon, label, onClick }: ItemProps): JSX.Element => (
 interface MenuNotice {
   /** The text for the menu's last line. */
   readonly notice: string;
-  /** Shows a text for a moment, and then closes the menu. */
-  readonly confirm: (confirmation: string) => void;
-  /** Copies a text, and confirms that. If the browser refuses, the menu shows that and stays open. */
+  /** Copies a text, confirms that, and closes the menu. If the browser refuses, the menu says so instead. */
   readonly copy: (confirmation: string, text: string) => void;
 }
 
 /** For the items whose effect cannot be seen on the page. */
 export function useMenuNotice(onClose: () => void): MenuNotice {
-  const [confirmation, confirm] = useState('');
+  const [confirmation, setConfirmation] = useState('');
   const [problem, setProblem] = useState('');
   useEffect(() => {
     if (confirmation === '') return undefined;
@@ -60,6 +58,6 @@ export function useMenuNotice(onClose: () => void): MenuNotice {
   }, [confirmation]);
 
   const copy = (copied: string, text: string): void =>
-    void copyText(text).then((isDone) => (isDone ? confirm(copied) : setProblem(say('cannotCopy'))));
-  return { notice: confirmation || problem, confirm, copy };
+    void copyText(text).then((isDone) => (isDone ? setConfirmation(copied) : setProblem(say('cannotCopy'))));
+  return { notice: confirmation || problem, copy };
 }

@@ -1,9 +1,9 @@
 /*
  * Tests that unsent input survives failures and reloads: attached files, their captions, queued messages and
  * drafts.
- * Each file is uploaded with a ticket from `upload|BYTES`, and then posted with `file|TO|FILE_ID|CAPTION`, or
- * as a reply with `answer|MESSAGE_ID|FILE_ID|CAPTION`. From version 6 of the chat rules on, `files|…` posts
- * several at once. In an outgoing message, `about` is the ID of the message that it replies to (0 for none),
+ * Each file is uploaded with a ticket from `upload|BYTES`, and then posted with
+ * `files|TARGET|FILE_IDS|CAPTION`. Earlier pages have saved the commands `file` and `answer` too.
+ * In an outgoing message, `about` is the ID of the message that it replies to (0 for none),
  * and `changes` the ID of the one that it edits.
  */
 
@@ -38,7 +38,6 @@ class FakeComposer {
   readonly uploads: { readonly done: (id: string) => void; readonly fail: (why: Error) => void }[] = [];
   maxBytes = 100;
   refusal = '';
-  hasVersion6 = false;
   readonly files = new Attachments(
     {
       request: async (line) => {
@@ -49,7 +48,6 @@ class FakeComposer {
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
       },
       explain: refusalSentence,
-      supports: () => this.hasVersion6,
       drafts: () => this.drafts,
     },
     {
@@ -112,19 +110,19 @@ describe('files of one message', () => {
     await until('the upload has restarted', async () => composer.uploads.length === 4);
     composer.uploads[3]?.done('two');
     await composer.until([]);
-    expect(composer.posted).toEqual(['file|ben|one|all', 'file|ben|two|', 'file|ben|three|']);
+    expect(composer.posted).toEqual(['files|ben|one,two,three|all']);
   });
 
   it('are posted without the failed file once the user removes it', async () => {
     const composer = await afterFailedUpload();
     composer.files.remove('ben', composer.attached[1] as Attachment);
-    expect(composer.posted).toEqual(['file|ben|one|all', 'file|ben|three|']);
+    expect(composer.posted).toEqual(['files|ben|one,three|all']);
   });
 
   it('keep their caption if the user removes the first ones', async () => {
     const composer = await afterFailedUpload();
     for (const file of composer.attached.slice(0, 2)) composer.files.remove('ben', file);
-    expect(composer.posted).toEqual(['file|ben|three|all']);
+    expect(composer.posted).toEqual(['files|ben|three|all']);
   });
 
   it('skip a file that is removed while its upload ticket is being requested', async () => {
@@ -144,7 +142,7 @@ describe('files of one message', () => {
     expect(composer.states).toEqual(['two on-its-way']);
     upload.done('two');
     await composer.until([]);
-    expect(composer.posted).toEqual(['file|ben|two|']);
+    expect(composer.posted).toEqual(['files|ben|two|']);
   });
 
   it('are dropped by clear(), so that the next account does not post them', async () => {
@@ -154,14 +152,14 @@ describe('files of one message', () => {
   });
 });
 
-describe('several files under version 6 of the rules', () => {
+describe('several files', () => {
   /** Sends the files with the caption "look", and finishes their uploads. */
   async function sendFiles(
     names: readonly string[],
     replyTarget: ReplyTarget | null = null,
     refusal = '',
   ): Promise<FakeComposer> {
-    const composer = Object.assign(new FakeComposer(), { hasVersion6: true, refusal });
+    const composer = Object.assign(new FakeComposer(), { refusal });
     composer.attach(...names);
     composer.files.send('ben', 'look', replyTarget);
     await upload(composer, names);
@@ -223,7 +221,7 @@ it('queued comments and messages with several files are restored after a reload'
 });
 
 describe('caption of attached files', () => {
-  it('is posted only with the first file of its own message', async () => {
+  it('is posted only with the files of its own message', async () => {
     const composer = new FakeComposer();
     composer.attach('one', 'two');
     composer.files.send('ben', 'both');
@@ -235,7 +233,7 @@ describe('caption of attached files', () => {
       composer.uploads[index]?.done(name);
     }
     await composer.until([]);
-    expect(composer.posted).toEqual(['file|ben|one|both', 'file|ben|two|', 'file|ben|three|another']);
+    expect(composer.posted).toEqual(['files|ben|one,two|both', 'files|ben|three|another']);
     expect(composer.afterReload).toBe('');
   });
 
@@ -248,7 +246,7 @@ describe('caption of attached files', () => {
       composer.uploads[index]?.done(name);
     }
     await composer.until([]);
-    expect(composer.posted).toEqual(['answer|17|one|both', 'answer|17|two|']);
+    expect(composer.posted).toEqual(['files|reply=17|one,two|both']);
   });
 
   it('returns to the draft after a reload, or when all its files are removed', async () => {

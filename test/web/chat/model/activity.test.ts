@@ -12,7 +12,6 @@ import {
   groupsOf,
   newActivity,
   withMentionCounts,
-  withEntryRead,
   type Activity,
   type Entry,
 } from '../../../../src/web/chat/model/activity.ts';
@@ -63,21 +62,12 @@ const marksNotice = (text: string) =>
   readChange('activity-marks', text) as Parameters<ActivityLoader['onMarks']>[0];
 const idsOf = (lines: readonly ConversationLine[]): readonly number[] => lines.map(({ id }) => id);
 
-it('an entry stays new until it is opened, and opened entries advance the read state', () => {
+it('an entry stays new until it is opened', () => {
   // Entry 20 is not new, because notifications are off in its room.
   expect(idsOf(newActivity(state))).toEqual([30, 10]);
-
-  // `upTo` advances to just below the oldest entry that is still unopened: first 10, then 30.
-  const oneOpened = withEntryRead(activity, 20);
-  expect(oneOpened).toEqual({ upTo: 9, also: [20] });
-  const twoOpened = withEntryRead({ ...activity, done: oneOpened }, 10);
-  expect(twoOpened).toEqual({ upTo: 29, also: [] });
-  expect(withEntryRead({ ...activity, done: twoOpened }, 30)).toEqual({ upTo: 30, also: [] });
-
-  // `upTo` stays, because an unknown entry may lie between 30 and 41.
-  expect(withEntryRead({ ...activity, done: { upTo: 30, also: [] } }, 41)).toEqual({ upTo: 30, also: [41] });
-  // Older entries that are not loaded stay unread.
-  expect(withEntryRead({ ...activity, downTo: 10 }, 10)).toEqual({ upTo: 0, also: [10] });
+  expect(idsOf(newActivity({ ...state, activity: { ...activity, done: { upTo: 0, also: [10] } } }))).toEqual([
+    30,
+  ]);
 });
 
 it("a room's read mark clears its entries, but not its comments", () => {
@@ -130,10 +120,9 @@ describe('ActivityLoader', () => {
 
   /**
    * Creates a loader, and loads Activity once. `answer` plays the node. `marks` is the read state that the
-   * cluster stores, as `upTo|also|muted`. Leave it out for a cluster that stores none. The returned `unread`
-   * lists the IDs of the new entries.
+   * cluster stores, as `upTo|also|muted`. The returned `unread` lists the IDs of the new entries.
    */
-  async function start(answer: (line: string) => Reply, storage = new MemoryStorage(), marks?: string) {
+  async function start(answer: (line: string) => Reply, storage = new MemoryStorage(), marks = '0||') {
     const store = new Store<ChatState>({ ...state, activity: null });
     const requests: string[] = [];
     const ask = (line: string): Promise<ClientReply> => {
@@ -141,7 +130,7 @@ describe('ActivityLoader', () => {
       return Promise.resolve({ ticket: null, number: null, line, ...answer(line) });
     };
     const loader = new ActivityLoader(store, ask, storage);
-    if (marks !== undefined) loader.onMarks(marksNotice(marks));
+    loader.onMarks(marksNotice(marks));
     await loader.load();
     return { loader, requests, storage, unread: () => idsOf(newActivity(store.value)) };
   }
@@ -187,21 +176,6 @@ describe('ActivityLoader', () => {
     expect(newActivity(store.value)).toMatchObject([{ id: 10, isComment: true }]);
   });
 
-  it('reloads after each thread reply if the node is too old to push entries', async () => {
-    const ids = [10];
-    // The old node knows `activity`, but refuses `activity|watch` and the query for threads.
-    const { loader, unread } = await start((request) =>
-      request === 'activity'
-        ? { ...listing(), lines: ids.map(entryFields) }
-        : { ...listing(), code: 'invalid' },
-    );
-
-    ids.unshift(20);
-    loader.onLine(line(20));
-    await loader.isLoaded;
-    expect([unread(), await loader.threads()]).toEqual([[20, 10], null]);
-  });
-
   it('keeps paging while the node returns empty pages of a long history', async () => {
     // The first three pages are empty, and each has a cursor for the next.
     let rounds = 0;
@@ -211,19 +185,13 @@ describe('ActivityLoader', () => {
     expect(unread()).toEqual([10]);
   });
 
-  it('stores read marks in the browser, and uploads them once the cluster supports them', async () => {
-    const { loader, storage } = await start(() => listing(30, 20, 10));
-    loader.markRead(({ id }) => id === 20);
-    loader.mute(7, true);
+  it('moves the marks that an earlier page has stored in the browser to the cluster', async () => {
+    const storage = new MemoryStorage();
+    storage.setItem('conclave.activity.ann', JSON.stringify({ upTo: 9, also: [20], muted: [7] }));
 
-    // A later visit in the same browser finds the stored marks.
-    const later = await start(() => listing(30, 20, 10), storage);
-    expect(later.unread()).toEqual([30, 10]);
-
-    // The cluster now sends its empty read state. The loader uploads its own: everything below entry 10,
-    // entry 20, and the muted thread 7.
-    later.loader.onMarks(marksNotice('0||'));
-    expect(later.requests.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
+    const { requests, unread } = await start(() => listing(30, 20, 10), storage);
+    expect(unread()).toEqual([30, 10]);
+    expect(requests.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
     expect(storage.length).toBe(0);
   });
 

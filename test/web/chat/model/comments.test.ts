@@ -49,7 +49,7 @@ const deletion = (id: number, about: number): ConversationLine => line(id, { kin
  */
 function stateAfter(...lines: readonly ConversationLine[]): ChatState {
   const account = { name: 'ann', id: 'ann123' };
-  const start = withConversation({ ...emptyState, isLoaded: true, rules: 6, account }, '#g', (conversation) =>
+  const start = withConversation({ ...emptyState, isLoaded: true, account }, '#g', (conversation) =>
     withOlderLines({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
   );
   return lines.reduce((state, next) => withNewLine(state, next, 'elsewhere'), start);

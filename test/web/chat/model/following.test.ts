@@ -31,7 +31,6 @@ const summariesOf = (replies: readonly ConversationLine[]) =>
 /** The page of ann, who is in #g. */
 const stateWith = (activity: Partial<Activity>): ChatState => ({
   ...emptyState,
-  rules: 8,
   account: { name: 'ann', id: 'ann123' },
   rooms: new Map([['#g', readRoom('#g|entry=open;members=2;role=member;shows=all|')]]),
   activity: { lines: [], downTo: 0, done: { upTo: 0, also: [] }, muted: [], ...activity },
@@ -81,9 +80,8 @@ describe('followActionFor', () => {
     });
   });
 
-  it('offers nothing under version 7, outside the room, or without the first message', () => {
+  it('offers nothing outside the room, or without the first message', () => {
     const state = stateWith({});
-    expect(followActionFor({ ...state, rules: 7 }, [FIRST])).toBeNull();
     expect(followActionFor({ ...state, rooms: new Map() }, [FIRST])).toBeNull();
     expect(followActionFor(state, commentsBy('ben'))).toBeNull();
   });

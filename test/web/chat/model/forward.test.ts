@@ -18,6 +18,7 @@ import { MAX_COMMENT, forwardedTexts } from '../../../../src/web/chat/model/forw
 describe('forwarded message', () => {
   const state: ChatState = {
     ...emptyState,
+    isLoaded: true,
     account: { name: 'ann', id: 'ann123' },
     people: new Map([
       ['eva', readPerson('eva|online=yes;bot=no|Eva Roth||')],

@@ -1,7 +1,6 @@
 /* Ann is a member, and Gina a guest in the open room #acme. The open room #plans has no guests. */
 
 import { describe, expect, it } from 'vitest';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -28,12 +27,10 @@ const PLANS = readRoom('#plans|entry=open;shows=joining;members=2;role=member|')
 const loading: ChatState = {
   ...emptyState,
   account: { name: 'ann', id: 'ann123' },
-  savedRules: VERSION_WITH.guests,
 };
 const ann: ChatState = withRooms(
   {
     ...loading,
-    rules: VERSION_WITH.guests,
     isLoaded: true,
     people: new Map(PROFILES.map((it) => [it.name, it])),
   },
@@ -57,11 +54,6 @@ describe("the user's role", () => {
   it('gives no rights of members until the own profile is loaded', () => {
     expect([loading, ann, gina].map(ownRole)).toEqual(['unknown', 'member', 'guest']);
     expect([loading, ann, gina].map(hasMemberRights)).toEqual([false, true, false]);
-  });
-
-  it('is that of a member at once on a cluster without guests', () => {
-    expect(ownRole({ ...loading, rules: VERSION_WITH.guests - 1 })).toBe('member');
-    expect(ownRole({ ...loading, savedRules: VERSION_WITH.guests - 1 })).toBe('member');
   });
 
   it.each(['/invite ann', '/remove ann', '/join #plans'])('makes %s unknown to a guest', (text) => {
@@ -90,9 +82,8 @@ describe('the guests among the readers', () => {
     expect(guestsAmong(ann, recipients)).toBe(count);
   });
 
-  it('are unknown before the rooms are loaded, unless the cluster has no guests', () => {
+  it('are unknown before the rooms are loaded', () => {
     expect(guestsAmong(loading, ['#plans'])).toBeNull();
-    expect(guestsAmong({ ...loading, savedRules: 0 }, ['#plans'])).toBe(0);
   });
 
   it("count from the line of a guest's arrival, before the rooms are loaded again", () => {

@@ -124,10 +124,8 @@ describe('the text of a timer', () => {
   });
 });
 
-it('/remind takes all its words as the note, and is unknown before version 11', () => {
-  const read = (rules: number) => readSlashCommand('/remind me at 5', 'ben', { ...emptyState, rules });
-  expect(read(11)).toEqual({ kind: 'remind', note: 'me at 5' });
-  expect(read(10)).toEqual({ kind: 'unknown', name: 'remind' });
+it('/remind takes all its words as the note, even before the page has connected', () => {
+  expect(readSlashCommand('/remind me at 5', 'ben', emptyState)).toEqual({ kind: 'remind', note: 'me at 5' });
 });
 
 it('only the messages of the built-in account are translated, whatever its name', () => {

@@ -21,15 +21,14 @@ const rooms = [
 ].map(readRoom);
 const state: ChatState = {
   ...emptyState,
-  rules: 12,
   account: { name: 'mia', id: '1' },
   rooms: new Map(rooms.map((room) => [room.name, room])),
 };
 
-function propose(words: string, { readTime }: Partial<typeof en> = en, rules = 12, now = NOW) {
+function propose(words: string, { readTime }: Partial<typeof en> = en, now = NOW) {
   const command = readRemindCommand(words, state);
   if (command.kind !== 'timer') throw new Error(`${words} sets no timer`);
-  const { when, note, explanation } = proposeTimer(command, { rules }, readTime, now);
+  const { when, note, explanation } = proposeTimer(command, readTime, now);
   return { time: formatWhen(when), note, explanation };
 }
 
@@ -68,9 +67,9 @@ describe('the time of /remind', () => {
   it('is local, also across a change to daylight saving', () => {
     vi.stubEnv('TZ', 'Europe/Berlin');
     const saturday = new Date('2027-03-27T22:30Z');
-    expect(propose('me to call tomorrow at 3pm', en, 12, saturday).time).toBe('2027-03-28T13:00:00.000Z');
-    expect(propose('me to call in 12 hours', en, 12, saturday).time).toBe('2027-03-28T10:30:00.000Z');
-    expect(propose('me to call every Monday', en, 12, saturday).time).toBe('mon 09:00 Europe/Berlin');
+    expect(propose('me to call tomorrow at 3pm', en, saturday).time).toBe('2027-03-28T13:00:00.000Z');
+    expect(propose('me to call in 12 hours', en, saturday).time).toBe('2027-03-28T10:30:00.000Z');
+    expect(propose('me to call every Monday', en, saturday).time).toBe('mon 09:00 Europe/Berlin');
   });
 
   it('is not preselected without the script, and stays in the note', () => {
@@ -81,15 +80,6 @@ describe('the time of /remind', () => {
     const sentence = (length: number) => 'in 2 hours '.padEnd(length, 'x');
     expect(en.readTime(sentence(MAX_SENTENCE_LENGTH), NOW)).not.toBeNull();
     expect(en.readTime(sentence(MAX_SENTENCE_LENGTH + 1), NOW)).toBeNull();
-  });
-
-  it('repeats only for a room under version 11', () => {
-    expect(propose('#team standup every Monday', en, 11).time).toBe('mon 09:00 UTC');
-    expect(propose('me to plan every Monday', en, 11)).toEqual({
-      time: null,
-      note: 'plan every Monday',
-      explanation: 'Personal reminders can’t repeat in this chat yet. Choose a single time.',
-    });
   });
 });
 

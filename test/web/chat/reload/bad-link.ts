@@ -1,7 +1,7 @@
 /*
  * The user writes in a conversation on a link that breaks, goes silent and returns, while others write there
- * too. The screen has room for a few lines only. From version 11 of the rules on, the user also sends
- * replies and files, and has a laptop with a good link and a large screen. Three rules are checked:
+ * too. The screen has room for a few lines only. The user also sends replies and files, and has a laptop
+ * with a good link and a large screen. Three rules are checked:
  *
  * - A message that nobody saw stays unread, and one that another device has read stays read.
  * - Whatever the user sent is stored once, or marked as unsent.
@@ -11,7 +11,6 @@
 import { expect } from 'vitest';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { MAX_COUNTED, isCountable, isRoom, keyOf } from '../../../../src/web/chat/model/conversation.ts';
-import { supports } from '../../../../src/web/chat/model/features.ts';
 import { placeOf } from '../../../../src/web/chat/session/unsent.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import { NAMES } from './commands.ts';
@@ -69,7 +68,6 @@ class Episode {
   readonly #dice: Dice;
   readonly #name: string;
   readonly #user: string;
-  readonly #hasCrossedPosts: boolean;
   /** Lines up to this one are from before the episode. */
   readonly #start: number;
   readonly #written: Written[] = [];
@@ -87,18 +85,15 @@ class Episode {
     this.#dice = dice;
     this.#name = name;
     this.#user = world.page.user;
-    this.#hasCrossedPosts = supports(world.page.state, 'crossedPosts');
     this.#start = world.cluster.views.last;
   }
 
   async play(): Promise<void> {
     const world = this.#world;
     const { browser } = world;
-    if (this.#hasCrossedPosts) {
-      this.#laptop = await browser.onGoodLink(() => secondDevice(browser, world.page));
-      this.#othersWrite(1);
-      this.#rootId = this.#lines.find(isCountable)?.id ?? 0;
-    }
+    this.#laptop = await browser.onGoodLink(() => secondDevice(browser, world.page));
+    this.#othersWrite(1);
+    this.#rootId = this.#lines.find(isCountable)?.id ?? 0;
 
     await this.#playEvents();
     this.#laptop?.close();
@@ -124,7 +119,7 @@ class Episode {
       await this.#events[event]();
       cluster.endBatch();
       await browser.runTasks();
-      if (this.#laptop !== null) await browser.exchangeOnGoodLinks();
+      await browser.exchangeOnGoodLinks();
       this.#checkUnsent();
     }
 
@@ -191,7 +186,7 @@ class Episode {
 
   async #write(page: Page): Promise<void> {
     const [to, dice, { session }] = [this.#name, this.#dice, page];
-    const hasFile = this.#laptop !== null && dice.oneIn(3);
+    const hasFile = dice.oneIn(3);
     if (hasFile) session.files.add(to, [new File(['a'], 'a.zip')]);
     while (session.files.of(to).some(({ state }) => state.kind === 'being-prepared'))
       await this.#world.browser.runTasks();
@@ -276,10 +271,9 @@ class Episode {
     expect(unread, 'unread texts, without those that were read').toBeLessThanOrEqual(notReadElsewhere.length);
 
     // Posting reads what the page had loaded at the user's Enter. Unread texts have no read one behind them.
-    // Exempt before version 11: all texts before a post.
     const posts = lines.filter(({ from, about }) => from === this.#user && about === 0);
     const lastPost = posts.at(-1)?.id ?? 0;
-    const skippedUpTo = this.#hasCrossedPosts ? this.#loadedAtEnter(({ isReply }) => !isReply) : lastPost;
+    const skippedUpTo = this.#loadedAtEnter(({ isReply }) => !isReply);
     const screens = [this.#displayed, page.screen.displayed, this.#laptop?.screen.displayed];
     const wasSeen = (id: number): boolean => browser.hasFocus && screens.some((it) => it?.has(id));
     const firstUnseen = notReadElsewhere.find(({ id }) => id > skippedUpTo && !wasSeen(id))?.id ?? Infinity;

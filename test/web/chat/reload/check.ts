@@ -153,9 +153,8 @@ export class Check {
       this.#stored.unreadAmong(entries).map(lineText),
     );
 
-    // From version 12 on, the page also loads the unread entries below its pages. Exempt: those that it
-    // lacks. They can be read ones that are unread again, so `reading-threads.ts` checks that no other is
-    // missing.
+    // The page also loads the unread entries below its pages. Exempt: those that it lacks. They can be read
+    // ones that are unread again, so `reading-threads.ts` checks that no other is missing.
     const older = unreadEntries(state).filter((entry) => !isInPages(entry));
     const storedOlder = this.#stored.unreadAmong(all).filter(({ id }) => older.some((it) => it.id === id));
     this.#expect('older new entries', older.map(lineText), storedOlder.map(lineText));

@@ -7,7 +7,6 @@ import { linesOf } from '../../../../src/web/chat/model/conversation.ts';
 import { withGap } from '../../../../src/web/chat/model/history.ts';
 import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import { DeviceStorage } from '../../../../src/web/chat/session/device-storage.ts';
-import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
 import { Cluster } from './cluster.ts';
@@ -15,8 +14,8 @@ import { rest, secondDevice } from './compare.ts';
 import { Page } from './page.ts';
 import { Stored } from './stored.ts';
 
-async function setUp(messageCount: number, version = NEXT) {
-  const cluster = new Cluster(NEXT_RULES.slice(0, version));
+async function setUp(messageCount: number) {
+  const cluster = new Cluster();
   const browser = new Browser(cluster, new Dice(1));
   onTestFinished(() => browser.restore());
   const send = (from: string, to: string) => {
@@ -226,32 +225,29 @@ it('a confirmed file stays among the sent ones until its line has arrived', asyn
   expect(linesOf(page.state.conversations.get('ben')!).at(-1)?.text).toContain('the log');
 });
 
-it.each([10, 11])(
-  'version %i: a page sends nothing after a copy of its ID has switched accounts',
-  async (version) => {
-    const { cluster, browser, page } = await setUp(1, version);
-    const [device] = new DeviceStorage(page.storages.shared, 'copy').all();
-    browser.setNetwork('silent');
-    page.session.send({ to: 'ann', text: 'private', about: 0 });
-    await browser.runTasks();
-    browser.setNetwork('down');
+it('a page sends nothing after a copy of its ID has switched accounts', async () => {
+  const { cluster, browser, page } = await setUp(1);
+  const [device] = new DeviceStorage(page.storages.shared, 'copy').all();
+  browser.setNetwork('silent');
+  page.session.send({ to: 'ann', text: 'private', about: 0 });
+  await browser.runTasks();
+  browser.setNetwork('down');
 
-    const { clientId, nextNumber } = device!.saved!;
-    const copy = cluster.pipe.n1.connect();
-    copy.send(`hello|${clientId}|1|device`);
-    expect(copy.send(`#${nextNumber + 500}|0|ben123`).join()).toContain('ben is now logged in');
+  const { clientId, nextNumber } = device!.saved!;
+  const copy = cluster.pipe.n1.connect();
+  copy.send(`hello|${clientId}|1|device`);
+  expect(copy.send(`#${nextNumber + 500}|0|ben123`).join()).toContain('ben is now logged in');
 
-    const { last } = cluster.views;
-    browser.setNetwork('up');
-    await rest(browser);
-    expect(cluster.views.last).toBe(last);
-    expect(page.state.account).toBeNull();
+  const { last } = cluster.views;
+  browser.setNetwork('up');
+  await rest(browser);
+  expect(cluster.views.last).toBe(last);
+  expect(page.state.account).toBeNull();
 
-    void page.session.signIn('ann', '');
-    await rest(browser);
-    expect(page.state.refused).toMatchObject([{ text: 'private' }]);
-  },
-);
+  void page.session.signIn('ann', '');
+  await rest(browser);
+  expect(page.state.refused).toMatchObject([{ text: 'private' }]);
+});
 
 it('a room that was read offline gets a badge for the messages that the node has skipped', async () => {
   const { cluster, browser, page, send } = await setUp(1);

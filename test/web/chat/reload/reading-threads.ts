@@ -6,7 +6,6 @@
 import { expect } from 'vitest';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { markLimit } from '../../../../src/chat/text/entry-marks.ts';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
@@ -24,9 +23,6 @@ export const THREAD_OUTCOMES = [
 ];
 
 export async function readThreads(world: World, dice: Dice): Promise<void> {
-  const { cluster } = world;
-  if (cluster.views.rules < VERSION_WITH.threadMarks) return;
-
   // The list of conversations reads nothing by itself. A new page has all unread entries.
   const place = world.page.screen.place.value;
   world.page.screen.go({ kind: 'list' });

@@ -7,7 +7,7 @@
  *
  * The page's real session, model and loading hooks run against the real pipe service and chat, in simulated
  * time. A new command is drawn as soon as `all-commands.ts` has its generator. Four runs in five use the
- * last version of the rules, and the others the one before it.
+ * last version of the rules, and the others the oldest that a node serves.
  *
  * 1. fast-check generates a run. Its steps are every kind of command in the log, the actions of the page's
  *    user, disconnections, stalls, delays and snapshots.

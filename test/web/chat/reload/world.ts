@@ -8,6 +8,7 @@ import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { isRoom } from '../../../../src/web/chat/model/conversation.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { restoreBudgets } from '../../../chat/privacy/small-budgets.ts';
+import { FLOOR } from '../../../../src/chat/version-table.ts';
 import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { ACTIONS, type ActionName } from './actions.ts';
 import { Browser } from './browser.ts';
@@ -48,7 +49,7 @@ const NEW_PASSWORD = 'another long password';
 /** Plays a plan, and adds what it has reached to `reached`. Throws if a comparison fails. */
 export async function play(plan: Plan, reached: Set<string>): Promise<void> {
   const dice = new Dice(plan.seed);
-  const cluster = new Cluster(dice.oneIn(5) ? NEXT_RULES.slice(0, -1) : NEXT_RULES);
+  const cluster = new Cluster(dice.oneIn(5) ? NEXT_RULES.slice(0, FLOOR) : NEXT_RULES);
   const browser = new Browser(cluster, dice);
   const log: string[] = [];
 

@@ -28,7 +28,7 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   text: `line ${id}`,
   ...more,
 });
-const initial: ChatState = { ...emptyState, rules: 4, account: { name: 'ann', id: 'ann123' } };
+const initial: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
 /** A node's reply to a query. `text` is 'end', or `more|CURSOR` if there is a further page. */
 const reply = (code: string, text: string, lines: readonly string[] = []): ClientReply => ({
   ticket: null,

@@ -2,16 +2,15 @@
 
 import { setImmediate as settled } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
 import { fileKey, watchFileKey } from '../../../../src/web/chat/session/file-key.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 describe("the page's file key", () => {
   it('survives a failed request, and is replaced by the key of a new client', async () => {
-    const replies = [['1.a|first'], ['1.a|first'], [], ['1.b|second']];
+    const replies = [['1.a|first'], [], ['1.b|second']];
     const account = { id: 'ann123', name: 'ann' };
-    const state = new Store({ ...emptyState, rules: VERSION_WITH.fileLogins, account });
+    const state = new Store({ ...emptyState, account });
     watchFileKey({ state, request: () => Promise.resolve({ lines: replies.shift() }) } as never);
 
     const keys = [];

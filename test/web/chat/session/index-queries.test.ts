@@ -78,17 +78,3 @@ describe('a page whose node is indexing Activity', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 });
-
-describe('a page whose node does not know nowait', () => {
-  it('sends the plain queries, and still watches Activity', async () => {
-    const { store, requests, ask, lists } = setUp((line) => {
-      if (line.endsWith('|nowait')) return { code: 'invalid' };
-      return { lines: [line === 'chats' ? chatLine(1) : ENTRY] };
-    });
-    await lists.loadChats();
-    await new ActivityLoader(store, ask, new MemoryStorage()).load();
-
-    expect(requests).toEqual(['chats|nowait', 'chats', 'activity|watch|nowait', 'activity|watch']);
-    expect([store.value.conversations.size, store.value.activity?.lines.length]).toEqual([1, 1]);
-  });
-});

@@ -10,7 +10,7 @@ import { ProfileLoader } from '../../../../src/web/chat/session/profile-loader.t
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 function startLoading() {
-  const store = new Store<ChatState>({ ...emptyState, rules: 8, account: { name: 'ann', id: 'ann123' } });
+  const store = new Store<ChatState>({ ...emptyState, account: { name: 'ann', id: 'ann123' } });
   const pending = new Map<string, (reply: ClientReply) => void>();
   const request = (line: string): Promise<ClientReply> =>
     new Promise((resolve) => {
@@ -26,7 +26,8 @@ function startLoading() {
     const answered = [...pending].filter(([line]) => line !== refused);
     for (const [line, resolve] of answered) {
       pending.delete(line);
-      resolve({ ticket: null, number: null, line, code, lines: [], text: 'end' });
+      const lines = line.startsWith('people|') ? ['ann|bot=no|||'] : [];
+      resolve({ ticket: null, number: null, line, code, lines, text: 'end' });
       await nextTask();
     }
     return answered.map(([line]) => line);
@@ -37,8 +38,16 @@ function startLoading() {
 describe('ListLoader', () => {
   it('requests the lists together, and those of people only once for each connection', async () => {
     const { lists, roundTrip } = startLoading();
-    expect(await roundTrip()).toEqual(['who|on', 'who', 'people|', 'blocked', 'rooms', 'chats|nowait']);
-    expect(await roundTrip()).toEqual(['administration', 'people|@ann']);
+    expect(await roundTrip()).toEqual([
+      'who|on',
+      'who',
+      'people|',
+      'blocked',
+      'rooms',
+      'people|@ann',
+      'chats|nowait',
+    ]);
+    expect(await roundTrip()).toEqual(['administration']);
 
     void lists.load();
     expect((await roundTrip()).toSorted()).toEqual(['blocked', 'chats|nowait', 'people|@ann', 'rooms']);
@@ -58,7 +67,7 @@ describe('ListLoader', () => {
   it('subscribes to people with the next load, if the outbox was full', async () => {
     const { lists, roundTrip } = startLoading();
     await roundTrip('', 'not-taken');
-    await roundTrip();
+    expect([await roundTrip(), await roundTrip()]).toEqual([['people|@ann'], ['administration']]);
 
     void lists.load();
     expect(await roundTrip()).toContain('who|on');

@@ -54,19 +54,8 @@ class FakeBrowser implements NotificationDisplay {
     }),
   );
   readonly #shown = new Map<string, ShownNotification & { readonly text: string }>();
-  /** The end of "do not disturb", as set on another of Ann's devices. */
-  quietUntil = '';
-  // The last two arguments reload Ann's account, and set the delay before a notification to 0 ms.
-  readonly notifier = new Notifier(
-    new MemoryStorage(),
-    this,
-    this.state,
-    () => {
-      this.state.change((state) => ({ ...state, quietUntil: this.quietUntil }));
-      return Promise.resolve();
-    },
-    0,
-  );
+  // The last argument sets the delay before a notification to 0 ms.
+  readonly notifier = new Notifier(new MemoryStorage(), this, this.state, 0);
 
   show(
     title: string,
@@ -170,13 +159,14 @@ it.each([
   expect(await browser.texts()).toEqual([]);
 });
 
-it('"do not disturb" set on another device suppresses notifications', async () => {
+it('"do not disturb" suppresses notifications', async () => {
   const browser = await browserWithNotifications();
-  browser.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
+  const quietUntil = new Date(Date.now() + 3_600_000).toISOString();
+  browser.state.change((state) => ({ ...state, quietUntil }));
   await browser.receive(line(1));
   expect(await browser.texts()).toEqual([]);
 
-  browser.quietUntil = '';
+  browser.state.change((state) => ({ ...state, quietUntil: '' }));
   await browser.receive(line(2));
   expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });

@@ -1,11 +1,9 @@
 /*
  * ProfileLoader loads users' profiles with the `people` query. A profile line starts with
- * `name|attributes|display name|status`, and a reply ends with 'end' or `more|CURSOR`. `rules` is the version
- * of the chat rules that the cluster is known to run: at least 4 if it supports this query, and 0 if unknown.
+ * `name|attributes|display name|status`, and a reply ends with 'end' or `more|CURSOR`.
  */
 
 import { expect, it } from 'vitest';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -22,7 +20,7 @@ it.each([
   ['a guest', ';guest=yes', ['people|@ann']],
 ])('ProfileLoader loads the role before it requests the administrators (%s)', async (_, field, expected) => {
   const queries: string[] = [];
-  const profiles = new ProfileLoader(new Store({ ...state, rules: VERSION_WITH.guests }), async (line) => {
+  const profiles = new ProfileLoader(new Store(state), async (line) => {
     queries.push(line);
     const lines = line === 'people|@ann' ? [`ann|bot=no${field}|||`] : [];
     return { ticket: null, number: null, line, code: 'ok', lines, text: 'end' };
@@ -58,14 +56,6 @@ it('ProfileLoader loads all pages of users, and queries an unknown name only onc
 
   expect([...store.value.people.values()].map((person) => person.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
   expect(queries).toEqual(Object.keys(replies));
-  expect(store.value.rules).toBe(4);
-});
-
-it('ProfileLoader falls back to basic features if the cluster rejects the people query', async () => {
-  const store = new Store<ChatState>(state);
-  const invalid: ClientReply = { ticket: null, number: null, line: '', code: 'invalid', lines: [], text: '' };
-  await new ProfileLoader(store, () => Promise.resolve(invalid)).load();
-  expect(store.value.rules).toBe(0);
 });
 
 it('a profile that changes just before the page subscribes to changes is up to date', async () => {
@@ -118,10 +108,9 @@ it('ProfileLoader loads profiles again if a reconnect happened during the first 
 });
 
 it('ProfileLoader finds administrators beyond the loaded pages, and those who lost the role', async () => {
-  const known = ['mia|admin=yes', 'ben|admin=yes', 'gone|admin=yes'].map(readPerson);
+  const known = ['ann|', 'mia|admin=yes', 'ben|admin=yes', 'gone|admin=yes'].map(readPerson);
   const store = new Store<ChatState>({
     ...state,
-    rules: 7,
     people: new Map(known.map((it) => [it.name, it])),
   });
 

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { NEWEST } from '../../../../src/chat/version-table.ts';
 import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
 import type { ChatSession } from '../../../../src/web/chat/session/chat-session.ts';
 import { loadMessage } from '../../../../src/web/chat/session/related-lines.ts';
@@ -22,7 +21,7 @@ it.each([
   { result: 'keeps', where: 'the same room', room: '#hall', kept: [2] },
   { result: 'drops', where: 'a room that the user has not joined', room: '#den', kept: [] },
 ])('loadMessage $result the next line if it is in $where', async ({ room, kept }) => {
-  const state = new Store({ ...emptyState, rules: NEWEST });
+  const state = new Store(emptyState);
   const annotations = { find: (id: number) => Promise.resolve(line(id, room)) };
 
   await loadMessage({ state, annotations } as unknown as ChatSession, line(1, '#hall'));
