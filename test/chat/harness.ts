@@ -147,7 +147,7 @@ export class Chat {
 
   /** Counts the stored messages that are not history. Under version 1, those are all stored messages. */
   undeliveredCount(): number {
-    return this.machine.counts().messages - (this.machine.historyFigures()?.lines ?? 0);
+    return this.machine.counts().messages - this.machine.historyFigures().lines;
   }
 
   names(): readonly string[] {

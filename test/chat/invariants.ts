@@ -21,7 +21,7 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
   const stored = new Set(Array.from(state.messages.values(), (it) => it.id));
   const missing = [...locations.keys()].filter((id) => !stored.has(id));
   expectEqual(missing, [], 'every message with a location is stored');
-  const historyLines = machine.historyFigures()?.lines ?? 0;
+  const historyLines = machine.historyFigures().lines;
   expectEqual(stored.size - locations.size, historyLines, 'every other stored message is history');
 
   // Check connections and clients, and record the account that each is logged in to or bound to.

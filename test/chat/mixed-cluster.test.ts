@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../src/chat/bytes/byte-reader.ts';
-import { COMMANDS, LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../src/chat/commands/index.ts';
+import { LOGGED_COMMANDS, type CommandBody } from '../../src/chat/commands/index.ts';
 import type { Command, CommandExtension } from '../../src/chat/rules/command.ts';
-import { commandWordOf } from '../../src/chat/schema/line.ts';
 import {
   OPERATOR_COMMANDS,
   operatorCommandCodec,
@@ -12,19 +11,18 @@ import { AUDIT_KINDS } from '../../src/chat/state/people.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
-import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 import { Chat, loggedInClient, n1, type TestConnection } from './harness.ts';
 
 /*
  * The rules that decide commands have numbered versions. During a rolling upgrade, the cluster uses the
  * version that its oldest nodes know. Those nodes cannot decode newer commands and ignore them, so newer
- * nodes must ignore them too, with the result `unreadable`.
+ * nodes must ignore them too, with the result `unreadable`. Old logs can hold such commands.
  *
  * The cases are generated from the declarations, so a new command, operator command or field is covered
  * automatically. Example commands are made by decoding bytes.
  */
 
-/** The oldest version of the rules from which a rolling upgrade is possible. */
+/** The oldest version of the rules that is checked. */
 const OLDEST_VERSION = 4;
 
 const COMMANDS_IN_LOG = LOGGED_COMMANDS as readonly unknown[] as readonly Command<CommandBody>[];
@@ -146,28 +144,3 @@ describe.each(ADDITIONS)('added in rules version %i: %s', (since, _what, body) =
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 });
-
-const NEW_REQUESTS = [...COMMANDS, ...QUERIES]
-  .filter(({ sinceVersion }) => sinceVersion > OLDEST_VERSION)
-  .map(({ sinceVersion, protocol }) => ({
-    since: sinceVersion,
-    line: protocol.syntax,
-    word: commandWordOf(protocol.syntax),
-  }));
-
-it.each(NEW_REQUESTS)(
-  'a node refuses $line as unknown until the cluster is upgraded',
-  ({ since, line, word }) => {
-    // Send the line to one node under the previous version, and to one under the version that added it.
-    const [before, after] = [since - 1, since].map((version) => {
-      const chat = new PipeHarness({}, {}, NEXT_RULES.slice(0, version));
-      chat.advance(10);
-      const ann = chat.createUser('ann');
-      const hash = chat.cluster.machine.stateHash();
-      return { answer: ann.send(line).join('\n'), changed: chat.cluster.machine.stateHash() !== hash };
-    });
-    expect(before?.answer).toContain(`"${word}" is no command`);
-    expect(before?.changed).toBe(false);
-    expect(after?.answer).not.toContain('is no command');
-  },
-);

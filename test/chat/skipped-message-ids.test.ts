@@ -1,7 +1,4 @@
-/*
- * A cluster that is restored from a backup skips message IDs, because the old cluster may have used them.
- * The chat runs version 3 of the rules, which keeps a history.
- */
+/* A cluster that is restored from a backup skips message IDs, because the old cluster may have used them. */
 
 import { describe, expect, it } from 'vitest';
 import { Chat, send } from './harness.ts';
@@ -15,7 +12,7 @@ const SKIPPED = 1e14;
 describe('ChatMachine.skipMessageNumbers', () => {
   /** A chat with 40 messages and then the gap, restored from a snapshot. */
   const chatWithGap = (): Chat => {
-    const chat = new Chat({}, { version: 3 });
+    const chat = new Chat();
     const ann = chat.createUser('ann');
     chat.createUser('bob');
     for (let count = 0; count < 40; count += 1) chat.do(ann, send('bob', `old ${count}`));

@@ -7,8 +7,7 @@
  * "C-" plus its name. `rooms()` shows each room as "open" or "invited", followed by its members, the owner
  * first.
  *
- * The chat runs version 5 of the chat rules, under which a repeated import only reports excess access and
- * does not revoke it.
+ * The imports run with `--keep-access`, so they only report excess access, and do not revoke it.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -18,8 +17,8 @@ import { withReusedNames } from '../../src/import-export/earlier-import.ts';
 import { planFor } from '../../src/import-export/plan.ts';
 import { sameNamePrompt } from '../../src/import-export/report.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { n1, send, type Chat } from '../chat/harness.ts';
-import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
+import { Chat, n1, send } from '../chat/harness.ts';
+import { dryRunIn, importInto, type ImportChoices } from './import-target.ts';
 import { READ_BYTES, ScratchFolder, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
@@ -27,13 +26,13 @@ let chat: Chat;
 let exportCount = 0;
 beforeEach(() => {
   scratch = new ScratchFolder();
-  chat = chatOfVersion5({ storedMessages: 10_000, stateBytes: 10_000_000 });
+  chat = new Chat({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 });
 
 const folderWith = (contents: Contents): string => scratch.unpacked(`export${(exportCount += 1)}`, contents);
 const runImport = (contents: Contents, choices?: ImportChoices) =>
-  importInto(chat, folderWith(contents), choices);
+  importInto(chat, folderWith(contents), { keepAccess: true, ...choices });
 
 /** For each room, its entry rule ("open" or "invited") followed by its members, the owner first. */
 function rooms(): Readonly<Record<string, string>> {
@@ -58,7 +57,8 @@ function texts(name: string): readonly string[] {
 }
 
 /** The output of a dry run: its report on access and on earlier imports. */
-const report = (contents: Contents): Promise<string> => dryRunIn(chat, folderWith(contents));
+const report = (contents: Contents): Promise<string> =>
+  dryRunIn(chat, folderWith(contents), { keepAccess: true });
 
 const user = (name: string, overrides: object = {}): object => ({
   id: name,
@@ -336,7 +336,7 @@ describe('importing from Mattermost', () => {
     expect(rooms()).toEqual({ '#lunch': 'open root ann', '#odd': 'invited ann' });
   });
 
-  it('keeps a moderated channel read-only, and a display name in the topic', async () => {
+  it('keeps a moderated channel read-only, with its display name', async () => {
     await runImport(
       mattermost(
         { scheme: { name: 's1', default_channel_user_role: { permissions: ['read_channel'] } } },
@@ -346,7 +346,7 @@ describe('importing from Mattermost', () => {
       ),
     );
     expect(chat.machine.exportViews().rooms()).toMatchObject([
-      { writes: 'operators', topic: '営業: Read this' },
+      { writes: 'operators', displayName: '営業', topic: 'Read this' },
       { writes: 'all', topic: '' },
     ]);
   });
@@ -502,7 +502,7 @@ describe('importing again', () => {
     expect(await report(contents)).toBe('');
   });
 
-  it('counts older and newer messages that can no longer be added to a room', async () => {
+  it('counts the older messages that can no longer be added to a room, and the newer ones', async () => {
     const days = (...dates: readonly number[]): Contents =>
       slack(
         [channel('a1', ['ann'])],
@@ -515,12 +515,14 @@ describe('importing again', () => {
       /#a1: 2 older messages \(2020-09-11 to 2020-09-14\)[^]*--undo --yes/,
     );
 
-    // After a local post, newer messages cannot be added either, and no import command is suggested.
+    // After a local post, newer messages are appended late, and no undo is suggested.
     const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#a1' });
     chat.do(zoe, send('#a1', 'first here'));
     const text = await report(days(14, 16));
-    expect(text).toMatch(/#a1: 1 older message \(2020-09-14\)[^]*#a1: 1 newer message \(2020-09-16\)/);
+    expect(text).toMatch(
+      /appends +#a1: 1 newer message \(2020-09-16\)[^]*cannot add +#a1: 1 older message \(2020-09-14\)/,
+    );
     expect(text).not.toContain('$ import');
   });
 

@@ -129,11 +129,6 @@ describe('a first import with --as-guests', () => {
     expect(text).toMatch(/get no account: eve\n.*add --as-guests NAME/);
   });
 
-  it('is not suggested by a cluster that has no guests yet', async () => {
-    chat = new Chat({}, { version: 11 });
-    expect(await report(WORKSPACE, {})).toMatch(/^(?![^]*--as-guests)[^]*add --guests NAME/);
-  });
-
   it('makes members of those in --guests, and guests of all the others', async () => {
     await runImport(WORKSPACE, { guests: ['eve'], ...ALL });
     expect([guests(), roomsOf('eve')]).toEqual([['gus', 'uli'], ['#deal']]);

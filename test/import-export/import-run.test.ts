@@ -17,7 +17,7 @@ import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { Chat, n1, send, type TestConnection } from '../chat/harness.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
-import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
+import { importInto, type ImportChoices } from './import-target.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 
 const NODE: TestConnection = { node: n1, number: 0 };
@@ -113,9 +113,7 @@ describe('ImportRun', () => {
     ]);
   });
 
-  it("adds a later export's messages, but under version 5 not to rooms with local posts", async () => {
-    chat = chatOfVersion5({});
-    chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
+  it("adds a later export's messages, also to rooms with local posts", async () => {
     const rooms = (more: Contents = {}): Contents =>
       slackWith({
         'channels.json': ['general', 'other'].map((name) => ({ id: `C-${name}`, name, members: ['U1'] })),
@@ -130,14 +128,14 @@ describe('ImportRun', () => {
 
     const laterExport = rooms({
       ...day(['U1', 'a week later', 1]),
-      'other/2020-09-14.json': [{ user: 'U2', text: 'too late', ts: '1600084800.1' }],
+      'other/2020-09-14.json': [{ user: 'U2', text: 'late', ts: '1600084800.1' }],
     });
 
-    // The new message in #general is added. The one in #other is not, because zoe has posted there.
+    // The new message in #other is appended late, because zoe has posted there.
     expect(await runImport(await scratch.zip('friday.zip', laterExport))).toMatchObject({
-      lines: 1,
+      lines: 2,
       alreadyImported: 3,
-      changedRooms: ['#other'],
+      changedRooms: [],
     });
     expect(messagesSeenBy('ann', '#general')).toEqual([...DEFAULT_MESSAGES, ['ann', 'a week later']]);
   });

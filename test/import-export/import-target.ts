@@ -10,14 +10,18 @@ import {
 } from '../../src/import-export/import-run.ts';
 import { accessReport } from '../../src/import-export/access-report.ts';
 import { reviewAccess } from '../../src/import-export/access.ts';
-import { afterRevoking, findLostRights, revokeLostRights } from '../../src/import-export/lost-rights.ts';
+import {
+  NOTHING_LOST,
+  afterRevoking,
+  findLostRights,
+  revokeLostRights,
+} from '../../src/import-export/lost-rights.ts';
 import { findGaps, withEarlierOrigin, withReusedNames } from '../../src/import-export/earlier-import.ts';
 import { findNewMembers } from '../../src/import-export/new-members.ts';
 import { originOf, planFor } from '../../src/import-export/plan.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import type { ChatLimits } from '../../src/chat/state/records.ts';
 import { Chat, n1, type TestConnection } from '../chat/harness.ts';
 import { READ_BYTES } from './export-fixtures.ts';
 
@@ -27,10 +31,14 @@ export interface ImportChoices {
   readonly same?: readonly string[] | null;
   readonly guests?: readonly string[];
   readonly asGuests?: readonly string[];
+  /** Like `--keep-access`, which revokes nothing. */
+  readonly keepAccess?: true;
   /** Simulates a lost connection after this many batches. */
   readonly maxBatches?: number;
   /** Simulates an earlier release whose first batch ended after this many lines, and was its last. */
   readonly maxLines?: number;
+  /** Simulates an earlier release whose batches lacked this field. */
+  readonly without?: 'comments' | 'oldName';
   /** Called before each batch is applied. */
   readonly beforeBatch?: () => void;
   /** Simulates a full disk once `uploaded` has this many files. */
@@ -46,7 +54,14 @@ export interface ImportChoices {
 const importTargetFor = (
   chat: Chat,
   archive: Archive,
-  { maxBatches = Infinity, maxFiles = Infinity, maxLines, uploaded = [], beforeBatch }: ImportChoices,
+  {
+    maxBatches = Infinity,
+    maxFiles = Infinity,
+    maxLines,
+    without,
+    uploaded = [],
+    beforeBatch,
+  }: ImportChoices,
 ): ImportTarget => {
   let batches = 0;
   return {
@@ -82,7 +97,8 @@ const importTargetFor = (
       if (batches > maxBatches) throw new Error('the cable is out');
       beforeBatch?.();
       const lines = batch.lines.slice(0, maxLines);
-      const result = chat.do(NODE, { kind: 'bring', ...batch, lines } as unknown as CommandBody);
+      const body = { kind: 'bring', ...batch, lines, ...(without && { [without]: undefined }) };
+      const result = chat.do(NODE, body as unknown as CommandBody);
       if (maxLines !== undefined) throw new Error('the cable is out');
       if (result.kind === 'done') return { kind: 'done', lastMs: result.wallTimeMs };
       return { kind: result.kind === 'full' ? 'full' : 'taken' };
@@ -109,7 +125,9 @@ export async function dryRunIn(chat: Chat, path: string, choices: ImportChoices 
     takeNames: false,
   });
   const found = await survey(archive, plan, () => undefined);
-  const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
+  const lost = choices.keepAccess
+    ? NOTHING_LOST
+    : await findLostRights(archive, found, plan, facts, linesOf(chat));
   const after = afterRevoking(facts, lost);
   const review = reviewAccess(archive, plan, after);
   const gaps = await findGaps(archive, found, after, review, linesOf(chat));
@@ -121,12 +139,6 @@ export async function dryRunIn(chat: Chat, path: string, choices: ImportChoices 
   };
   const newMembers = findNewMembers(archive, found, plan, after, review);
   return accessReport(archive, plan, { review, gaps, lost, newMembers, joined }, commands).join('\n');
-}
-
-/** A chat on version 5 of the rules, the last in which an import revokes no rights. */
-export function chatOfVersion5(limits: Partial<ChatLimits>): Chat {
-  const chat = new Chat(limits, { version: 5 });
-  return chat;
 }
 
 /** Imports the export at `path` into `chat`, with the same steps as `conclave import`. */
@@ -145,7 +157,9 @@ export async function importInto(
   const plan = planFor(archive, facts, { samePersonNames, guests, asGuests, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   try {
-    const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
+    const lost = choices.keepAccess
+      ? NOTHING_LOST
+      : await findLostRights(archive, found, plan, facts, linesOf(chat));
     await revokeLostRights(lost, archive.format, {
       revoke: async (it) =>
         void chat.do(NODE, { kind: 'revoke-imported', operator: 'root', ...it } as CommandBody),

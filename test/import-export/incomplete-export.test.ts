@@ -8,16 +8,16 @@ import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
 import { Chat, n1 } from '../chat/harness.ts';
-import { chatOfVersion5, importInto } from './import-target.ts';
+import { importInto } from './import-target.ts';
 import { READ_BYTES, ScratchFolder, mattermostWith, slackWith, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
 
 /** The report that a dry run prints for this export. */
-async function reportFor(contents: Contents, chat: Chat = new Chat()): Promise<string> {
+async function reportFor(contents: Contents): Promise<string> {
   const archive = await openArchive(await scratch.zip('export.zip', contents), READ_BYTES);
-  const facts = chat.machine.exportViews().facts();
+  const facts = new Chat().machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
   const surveyed = await survey(archive, plan, () => undefined);
   const lines = dryRunReport(archive, surveyed, plan, facts, 0);
@@ -77,13 +77,6 @@ describe('import report', () => {
   it('counts messages that are truncated', async () => {
     const report = await reportFor(mattermostWith({ message: 'x'.repeat(100_001) }));
     expect(report).toContain('ends of messages above 100,000 characters: 1');
-  });
-
-  it('warns that threads become replies only under version 5 of the chat rules', async () => {
-    const replies = [{ user: 'ann', message: 'yes', create_at: 1_600_000_000_001 }];
-    const contents = mattermostWith({ message: 'lunch?', replies });
-    expect(await reportFor(contents)).not.toContain('Threads');
-    expect(await reportFor(contents, chatOfVersion5({}))).toMatch(/Threads become replies.*conclave upgrade/);
   });
 });
 

@@ -6,7 +6,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { FLAG } from '../../src/chat/state/messages/message-codec.ts';
 import { Chat, n1 } from '../chat/harness.ts';
-import { chatOfVersion5, importInto } from './import-target.ts';
+import { importInto, type ImportChoices } from './import-target.ts';
 import { ScratchFolder, mattermostWith, slackWith, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
@@ -21,9 +21,9 @@ beforeEach(() => {
  * Imports an export, and returns the room's messages as `TEXT`, `TEXT to PARENT` (an ordinary reply) or
  * `TEXT in PARENT` (a reply that appears only in its thread). Texts are cut to 7 characters.
  */
-async function runImport(contents: Contents): Promise<readonly string[]> {
+async function runImport(contents: Contents, choices?: ImportChoices): Promise<readonly string[]> {
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
-  await importInto(chat, scratch.unpacked(`export${(exportCount += 1)}`, contents));
+  await importInto(chat, scratch.unpacked(`export${(exportCount += 1)}`, contents), choices);
   const view = chat.machine.exportViews();
   return Array.from(view.textsIn(view.rooms()[0]!.index), ({ text, about, flags }) => {
     const link = about === 0 ? '' : ` ${flags === FLAG.thread ? 'in' : 'to'} ${view.text(about)?.text}`;
@@ -56,11 +56,9 @@ describe('import of Slack threads', () => {
     expect(await runImport(thread)).toEqual(['root', 'quiet in root', 'loud to root']);
   });
 
-  it('imports ordinary replies under version 5, and duplicates none after an upgrade', async () => {
-    chat = chatOfVersion5({});
+  it('duplicates no reply that an earlier release imported as an ordinary one', async () => {
     const replies = ['root', 'quiet to root', 'loud to root'];
-    expect(await runImport(thread)).toEqual(replies);
-    chat.machine.behaviourChanged(6);
+    expect(await runImport(thread, { without: 'comments' })).toEqual(replies);
     expect(await runImport(thread)).toEqual(replies);
   });
 

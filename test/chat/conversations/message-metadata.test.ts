@@ -75,14 +75,14 @@ class HallUsers extends NamedUsers {
 
 const MORE_PEOPLE = ['dora', 'emil', 'finn', 'gina', 'hugo', 'ida'];
 
-describe('an upgrade to version 4', () => {
+describe('an upgrade from version 3', () => {
   it('counts mentions in messages that were already unread', () => {
     const users = new HallUsers(VERSION_WITH.people);
     users.do('ann', send('#hall', '@bob tea?'));
-    const hall = () => blocking(users.views).chatByName(users.account('bob'), '#hall');
-    expect(hall()).toMatchObject({ unread: 1, notifications: null });
-    users.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
-    expect(hall()).toMatchObject({ unread: 1, notifications: { mentions: 1 } });
+    users.chat.machine.behaviourChanged(RULES.length);
+
+    const hall = blocking(users.views).chatByName(users.account('bob'), '#hall');
+    expect(hall).toMatchObject({ unread: 1, notifications: { mentions: 1 } });
   });
 });
 

@@ -3,7 +3,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { Chat, n1 } from '../harness.ts';
 
 const PROVIDER = { client: 'chat', secret: '', name: '', only: '', mail: 'verified', days: 30 } as const;
@@ -17,13 +16,12 @@ const isAsked = (name: string) =>
   runView(chat.machine.people()!.access.mayGetSecondAccount(identityOf(name)));
 
 /** ann has only a password, and ben only single sign-on. */
-function start(options = {}): void {
-  chat = new Chat({}, options);
+beforeEach(() => {
+  chat = new Chat();
   setUp('https://login.example');
   chat.createUser('ann', n1, 'hash');
   chat.do(chat.connect(), { kind: 'vouch', ...identityOf('ben') });
-}
-beforeEach(() => start());
+});
 
 describe('the question for an existing account', () => {
   it('is for an unknown identity, and not for a linked one', async () => {
@@ -37,7 +35,6 @@ describe('the question for an existing account', () => {
     ],
     ['the only unlinked account is banned', () => operate({ kind: 'ban', name: 'ann', note: '' })],
     ['a move to a new issuer refuses the user anyway', () => setUp('https://new.example')],
-    ['the rules cannot link by password', () => start({ version: VERSION_WITH.ssoForAll - 1 })],
   ])('is left out if %s', async (_name, prepare) => {
     prepare();
     expect(await isAsked('anna')).toBe(false);

@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { conversationIndex } from '../../../src/chat/ids.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { n1 } from '../harness.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 
 const NODE = { node: n1, number: 0 };
 
@@ -13,7 +12,7 @@ describe.each([
   { position: 'second', rooms: ['#hall', '#private'] },
 ])('a webhook whose $position room is private', ({ rooms }) => {
   it('shows a post to that room only in its own list of webhooks, even after losing the room', () => {
-    const users = new NamedUsers(['ann', 'eve'], { version: VERSION_WITH.richPosts });
+    const users = new NamedUsers(['ann', 'eve']);
     users.chat.do(NODE, { kind: 'clock', wallTimeMs: 1.7e12 });
     for (const room of rooms) {
       users.do('ann', { kind: 'found', room, entry: room === '#hall' ? 'open' : 'invited', shows: 'all' });

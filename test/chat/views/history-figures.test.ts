@@ -1,7 +1,6 @@
 /*
  * `historyFigures` gives operators statistics about the stored history: its number of lines, how fast it
- * grows, and how many more lines fit. The chat runs version 5 of the rules. The command `found` creates a
- * room.
+ * grows, and how many more lines fit. The command `found` creates a room.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -21,7 +20,7 @@ function chatAfterDays(
   limits: Partial<ConversationLimits>,
   chatLimits: Partial<ChatLimits> = {},
 ) {
-  const chat = new Chat({ storedMessages: 1_000_000, ...chatLimits }, { version: 5 });
+  const chat = new Chat({ storedMessages: 1_000_000, ...chatLimits });
   chat.do(
     { node: n1, number: 0 },
     { kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, ...limits } },
@@ -36,7 +35,7 @@ function chatAfterDays(
     chat.advanceTime(HOUR_MS);
     write(perHour);
   }
-  return { chat, write, figures: () => chat.machine.historyFigures()! };
+  return { chat, write, figures: () => chat.machine.historyFigures() };
 }
 
 describe('ChatMachine.historyFigures', () => {
@@ -74,7 +73,7 @@ describe('ChatMachine.historyFigures', () => {
     ['memoryMB', { stateBytes: 1_000_000 }],
     ['storedMessages', { storedMessages: 5_000 }],
   ])('predicts how many more lines fit under %s', (limitedBy, limits) => {
-    const { write, figures } = chatAfterDays(1, 50, {}, limits);
+    const { write, figures } = chatAfterDays(1, 50, { historyLines: 1_000_000 }, limits);
     const { lines, linesLeft } = figures();
 
     // Just below the prediction, nothing is deleted. Just above it, the limit is reached.

@@ -7,11 +7,9 @@ import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { CODE, ImportedRooms } from './imported-rooms.ts';
 
-const WITH_OLD_NAMES = VERSION_WITH.oldRoomNames;
-
-describe.each([WITH_OLD_NAMES - 1, WITH_OLD_NAMES])("a webhook's view under version %i", (rules) => {
+describe("a webhook's view", () => {
   function withTwoRooms(): ImportedRooms {
-    const rooms = new ImportedRooms(rules);
+    const rooms = new ImportedRooms();
     rooms.importRoom('slack T1 C04OPS0X1YZ', '#ops');
     rooms.importRoom('slack T1 C04DEV0X1YZ', '#dev');
     rooms.serve('#ops', '#dev');
@@ -68,7 +66,7 @@ describe.each([WITH_OLD_NAMES - 1, WITH_OLD_NAMES])("a webhook's view under vers
   });
 
   it('lists its own rooms in the order in which they were added', () => {
-    const rooms = new ImportedRooms(rules);
+    const rooms = new ImportedRooms();
     rooms.importRoom('mattermost acme acme/ops', '#ops2');
     rooms.importRoom('mattermost acme acme/hall', '#hall', { entry: 'open' });
     rooms.importRoom('mattermost acme acme/payroll', '#payroll');
@@ -136,14 +134,14 @@ describe.each([WITH_OLD_NAMES - 1, WITH_OLD_NAMES])("a webhook's view under vers
 
 describe('the old name of a room', () => {
   function withOps2(oldName = 'ops'): ImportedRooms {
-    const rooms = new ImportedRooms(WITH_OLD_NAMES);
+    const rooms = new ImportedRooms();
     rooms.importRoom('slack T1 C1', '#ops2', { oldName });
     rooms.serve('#ops2');
     return rooms;
   }
 
   it('is unreadable in the log before its version', () => {
-    const rooms = new ImportedRooms(WITH_OLD_NAMES - 1);
+    const rooms = new ImportedRooms(VERSION_WITH.oldRoomNames - 1);
     expect(rooms.importRoom('slack T1 C1', '#ops2', { oldName: 'ops' }).kind).toBe('unreadable');
   });
 

@@ -7,6 +7,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { roomIndexIn } from '../../../src/chat/views/hook-rooms.ts';
 import type { HookView } from '../../../src/chat/views/hook-view.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { Chat, n1 } from '../harness.ts';
 
 export const CODE = 'a-code-that-nobody-guesses';
@@ -19,8 +20,8 @@ export class ImportedRooms {
   readonly chat: Chat;
   readonly #ann;
 
-  constructor(rules: number) {
-    this.chat = new Chat({}, { version: rules });
+  constructor(version: number = NEWEST) {
+    this.chat = new Chat({}, { version });
     this.asNode({ kind: 'clock', wallTimeMs: 1.7e12 });
     this.#ann = this.chat.createUser('ann');
   }

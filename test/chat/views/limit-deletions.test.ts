@@ -7,6 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { accountIndex } from '../../../src/chat/ids.ts';
 import { Chat, n1, send } from '../harness.ts';
 
 const NODE = { node: n1, number: 0 };
@@ -16,8 +17,8 @@ const KEEP_ALL = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500, historyL
 const UNCHANGED = { memoryMB: null, storedMessages: null, accounts: null, mailboxMessages: null };
 
 /** A chat in which ann has written 400 lines a day for ten days, a quarter of them in a second room. */
-function chatWithHistory(rulesVersion: number, lineLength = 90) {
-  const chat = new Chat({ storedMessages: 1_000_000 }, { version: rulesVersion });
+function chatWithHistory(lineLength = 90) {
+  const chat = new Chat({ storedMessages: 1_000_000 });
   chat.do(NODE, { kind: 'configure', limits: KEEP_ALL });
   const ann = chat.createUser('ann');
   for (const room of ['#tea', '#pie']) chat.do(ann, { kind: 'found', room, entry: 'open', shows: 'all' });
@@ -46,7 +47,7 @@ describe('deletionsByLimit', () => {
     ['historyLines', 2_000, { kind: 'configure', limits: { ...KEEP_ALL, historyLines: 2_000 } }],
     ['storedMessages', 5_000, { kind: 'limit-chat', ...UNCHANGED, storedMessages: 5_000 }],
   ] as const)('predicts how many messages a lower %s deletes', (name, limit, change) => {
-    const { chat } = chatWithHistory(6);
+    const { chat } = chatWithHistory();
 
     // A limit of 30,000 is above what the chat has, whether in days or lines.
     expect(estimate(chat, name, 30_000)).toBe(0);
@@ -56,11 +57,8 @@ describe('deletionsByLimit', () => {
     expect(deletedBy(chat, change)).toBe(name === 'storedMessages' ? 4 * Math.ceil(count / 4) : count);
   });
 
-  it.each([
-    [5, 90],
-    [6, 2_200],
-  ])('predicts within 2 percent what a lower memoryMB deletes under rules %i', (rulesVersion, lineLength) => {
-    const { chat } = chatWithHistory(rulesVersion, lineLength);
+  it('predicts within 2 percent what a lower memoryMB deletes', () => {
+    const { chat } = chatWithHistory(3_000);
     const count = estimate(chat, 'memoryMB', 1);
     const deleted = deletedBy(chat, { kind: 'limit-chat', ...UNCHANGED, memoryMB: 1 });
     expect(deleted).toBeGreaterThan(0);
@@ -68,16 +66,17 @@ describe('deletionsByLimit', () => {
   });
 
   it('counts nothing for a limit that is refused because it is below current use', () => {
-    const { chat } = chatWithHistory(5, 400);
-    expect([estimate(chat, 'storedMessages', 100), estimate(chat, 'memoryMB', 1)]).toEqual([0, 0]);
+    const { chat } = chatWithHistory();
+    expect([estimate(chat, 'storedMessages', 100), estimate(chat, 'memoryMB', 0)]).toEqual([0, 0]);
   });
 
   it('counts the oldest files above filesMB, and the accounts above filesOfSenderMB', () => {
-    const { chat, ann } = chatWithHistory(6);
+    const { chat, ann } = chatWithHistory();
     for (const [at, megabytes] of [1, 1, 5, 2].entries()) {
       const id = String(at).repeat(32);
       const file = { id, name: 'a.png', type: 'image/png', bytes: megabytes * MEGABYTE, checksum: 'c' };
-      chat.do(ann, { kind: 'file', to: '#tea', text: 'a file', file });
+      const ticket = { account: accountIndex(1), clusterMs: chat.machine.files().ticketClusterMs };
+      chat.do(ann, { kind: 'file', to: '#tea', text: 'a file', file, ticket });
     }
 
     // The files have 9 MB in all. The oldest two must go to reach 7 MB, three for 6 MB, and all for 0.

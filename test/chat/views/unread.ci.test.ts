@@ -4,7 +4,7 @@
  *
  * A comment is a reply that appears only in its thread. Activity is ann's list of mentions and of replies in
  * her threads. She can read a message in two places: `read|#hall|ID` reads the room up to it, and
- * `activity-read|ID` reads Activity up to it, or with `|only` just that entry. From version 12 on,
+ * `activity-read|ID` reads Activity up to it, or with `|only` just that entry.
  * `thread-read|FIRST|ID` reads a thread up to it.
  *
  * `Hall` is the server's state machine, and `Page` is the state of ann's web page, fed from it.
@@ -15,7 +15,6 @@ import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { MAX_READ_ENTRIES } from '../../../src/chat/text/entry-marks.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { chatLine, fieldsOf } from '../../../src/chat/views/format-lines.ts';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import { readChat } from '../../../src/client/rooms.ts';
@@ -43,11 +42,6 @@ class Hall extends TypingUsers {
     super('ann', 'ben', 'cleo');
     this.do('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
     this.type('cleo', 'join|#hall');
-  }
-
-  withVersion(version: number): this {
-    this.chat.machine.behaviourChanged(version);
-    return this;
   }
 
   /** Runs a line that adds a message, and returns its ID. */
@@ -221,7 +215,6 @@ function run(hall: Hall, messages: Message[], { kind, from, text, back, unseen }
   }
 
   if (kind === 'read-thread') {
-    if (hall.views.rules < VERSION_WITH.threadMarks) return;
     hall.type('ann', `thread-read|${target.root}|${target.id}`);
     return clear(({ id, root }) => root === target.root && id <= target.id);
   }
@@ -243,48 +236,45 @@ function run(hall: Hall, messages: Message[], { kind, from, text, back, unseen }
 }
 
 describe('unread mentions', () => {
-  it.each([11, 12])(
-    'agree in chats, badge, title, Activity, push and email under version %i',
-    async (version) => {
-      const steps = fc.array(step, { minLength: 5, maxLength: 30 });
-      await fc.assert(
-        fc.asyncProperty(fc.array(step, { maxLength: 4 }), steps, async (beforeJoining, afterJoining) => {
-          const hall = new Hall().withVersion(version);
-          const messages: Message[] = [];
+  it('agree in chats, badge, title, Activity, push and email', async () => {
+    const steps = fc.array(step, { minLength: 5, maxLength: 30 });
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { maxLength: 4 }), steps, async (beforeJoining, afterJoining) => {
+        const hall = new Hall();
+        const messages: Message[] = [];
 
-          // Nothing from before ann joins is unread.
-          run(hall, messages, { kind: 'post', from: 'ben', text: '@all hello', back: 0, unseen: null });
-          for (const it of beforeJoining)
-            if (!it.kind.startsWith('read')) run(hall, messages, { ...it, from: 'cleo' });
-          hall.type('ann', 'join|#hall');
-          for (const message of messages) message.isNew = false;
+        // Nothing from before ann joins is unread.
+        run(hall, messages, { kind: 'post', from: 'ben', text: '@all hello', back: 0, unseen: null });
+        for (const it of beforeJoining)
+          if (!it.kind.startsWith('read')) run(hall, messages, { ...it, from: 'cleo' });
+        hall.type('ann', 'join|#hall');
+        for (const message of messages) message.isNew = false;
 
-          const page = await Page.open(hall);
+        const page = await Page.open(hall);
 
-          for (const it of afterJoining) {
-            run(hall, messages, it);
-            await page.catchUp();
+        for (const it of afterJoining) {
+          run(hall, messages, it);
+          await page.catchUp();
 
-            const unread = messages.filter(({ isNew }) => isNew).toReversed();
-            const inRoom = unread.filter(({ isComment }) => !isComment);
-            const expected = {
-              activity: unread.map(({ id }) => id),
-              badge: inRoom.length,
-              title: unread.length,
-            };
+          const unread = messages.filter(({ isNew }) => isNew).toReversed();
+          const inRoom = unread.filter(({ isComment }) => !isComment);
+          const expected = {
+            activity: unread.map(({ id }) => id),
+            badge: inRoom.length,
+            title: unread.length,
+          };
 
-            expect(page.shown).toEqual(expected);
-            expect((await Page.open(hall)).shown).toEqual(expected);
-            expect(await hall.mentions('unread')).toBe(inRoom.filter(({ isMention }) => isMention).length);
-            expect(await hall.mentions('unseen')).toBe(unread.filter(({ isMention }) => isMention).length);
-            for (const { id, from, isNew } of messages)
-              if (from !== 'ann') expect(await hall.isPushed(id), `push of ${id}`).toBe(isNew);
-          }
-        }),
-        { numRuns: randomRuns(300) },
-      );
-    },
-  );
+          expect(page.shown).toEqual(expected);
+          expect((await Page.open(hall)).shown).toEqual(expected);
+          expect(await hall.mentions('unread')).toBe(inRoom.filter(({ isMention }) => isMention).length);
+          expect(await hall.mentions('unseen')).toBe(unread.filter(({ isMention }) => isMention).length);
+          for (const { id, from, isNew } of messages)
+            if (from !== 'ann') expect(await hall.isPushed(id), `push of ${id}`).toBe(isNew);
+        }
+      }),
+      { numRuns: randomRuns(300) },
+    );
+  });
 
   it('are all counted on the page if they fill several pages of Activity', async () => {
     const hall = new Hall();
