@@ -265,7 +265,7 @@ export const VERSION_WITH = Object.fromEntries(
 export const hasFeature = (version: number, feature: Feature): boolean => version >= VERSION_WITH[feature];
 
 /** The oldest served version that has the feature. Without a feature, that is the floor. */
-export const firstVersionWith = (feature: Feature | undefined): number =>
+export const firstVersionWith = (feature?: Feature): number =>
   feature === undefined ? FLOOR : VERSION_WITH[feature];
 
 /** The newest released version. Versions count from 1, and only the last one can be unreleased. */

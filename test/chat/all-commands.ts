@@ -188,7 +188,7 @@ export class AllCommands {
   /** Usually a recent message, because older ones have been trimmed. */
   #message = () => {
     if (this.#pools.message !== undefined) return messageId(this.#pools.message());
-    const last = this.#chat.machine.conversations()?.last ?? 0;
+    const last = this.#chat.machine.conversations().last;
     return messageId(Math.max(1, last - this.#random.below(this.#oneIn(6) ? 200 : 12)));
   };
   #messageField = () => ({ message: this.#message() });
@@ -313,7 +313,7 @@ export class AllCommands {
         ...named(),
         mail: pick('', this.#address()),
         displayName: 'Anna',
-        ...(this.#chat.machine.people()?.access.pastIssuers.length ? { pastIdentities: [this.#key()] } : {}),
+        ...(this.#chat.machine.people().access.pastIssuers.length ? { pastIdentities: [this.#key()] } : {}),
       }),
       'choose-password': () => ({ ...this.#login(), passwordHash: 'chosen' }),
       'change-password': () => ({ proof: this.#login().proof, passwordHash: 'changed' }),
@@ -325,7 +325,7 @@ export class AllCommands {
       'make-pass': () => ({ key: this.#key() }),
       'sign-out': () => ({ whom: pick('others', 'clients'), clients: [pick(...SECRETS), pick(...SECRETS)] }),
       'end-sign-in': () => {
-        const listed = this.#chat.machine.conversations()?.signIns(this.#account()) ?? [];
+        const listed = this.#chat.machine.conversations().signIns(this.#account());
         return { id: pick('old:', ...listed.map(({ id }) => id)) };
       },
       logout: none,

@@ -40,7 +40,7 @@ describe('message text in history', () => {
     // 1,000 lines of 8,000 bytes are 40 times the limit. The text that stays is 7.9 to 8.9 times the limit.
     const machine = machineWithLines(1_000, 6, 8_000);
     expect((machine.counts().messages * 8_000) / STATE_BYTES).toBeCloseTo(8.4, 0);
-    expect(machine.historyFigures()?.linesLeft).toBeLessThan(100);
+    expect(machine.historyFigures().linesLeft).toBeLessThan(100);
     expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
   });
 

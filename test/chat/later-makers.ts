@@ -39,7 +39,7 @@ export function laterMakers(
     'later-drop': number,
     fire() {
       const guess = { account: accountIndex(1), number: 1, dueMs: NOW_MS, repeat: '' };
-      const timers = chat.machine.conversations()?.dueTimers(2 * NOW_MS, 9) ?? [];
+      const timers = chat.machine.conversations().dueTimers(2 * NOW_MS, 9);
       const { dueMs, repeat, ...item } = pick<typeof guess>(guess, ...timers, ...timers);
       // A time can be the largest number that a command carries.
       const after = (ms: number): number => Math.min(Math.max(0, dueMs + ms), Number.MAX_SAFE_INTEGER);

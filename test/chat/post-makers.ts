@@ -16,14 +16,14 @@ export function postMakers(chat: Chat, random: Random, text: () => string, messa
 
   /** Usually the key of a webhook that exists. */
   function drawKey(): string {
-    const inUse = KEYS.filter((key) => chat.machine.integrations()?.hook(key));
+    const inUse = KEYS.filter((key) => chat.machine.integrations().hook(key));
     return pick(inUse.length === 0 || oneIn(8) ? KEYS : inUse);
   }
 
   /** Usually a post that this key may edit. */
   function drawPost(key: string): MessageId {
-    const posts = chat.machine.integrations()?.hook(key)?.posts;
-    const last = chat.machine.conversations()?.last ?? 0;
+    const posts = chat.machine.integrations().hook(key)?.posts;
+    const last = chat.machine.conversations().last;
     const editable = Array.from(
       { length: RECENT_LINES },
       (_, back) => posts?.findEditable(last - back) ?? [],

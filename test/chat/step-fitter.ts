@@ -170,7 +170,7 @@ export class StepFitter {
     if (body.kind === 'file' && body.to.startsWith('#')) return this.#inRoom(account.index, body.to, body);
     if (!('message' in body)) return body;
     // Pick a recent message, because older ones have been trimmed.
-    const last = this.#chat.machine.conversations()?.last ?? 0;
+    const last = this.#chat.machine.conversations().last;
     return { ...body, message: messageId(Math.max(1, last - (body.message % 12) + 1)) };
   }
 
@@ -178,7 +178,7 @@ export class StepFitter {
   #withTicket(connection: TestConnection, body: CommandBody): CommandBody {
     if (body.kind !== 'file' && body.kind !== 'answer') return body;
     const account = this.#chat.view(connection)?.account?.index;
-    const clusterMs = this.#chat.machine.files()?.ticketClusterMs;
+    const clusterMs = this.#chat.machine.files().ticketClusterMs;
     if (account === undefined || clusterMs === undefined) return body;
     return { ticket: { account, clusterMs }, ...body };
   }

@@ -167,7 +167,7 @@ describe('ImportRun', () => {
     }));
     await runImport(await scratch.zip('a.zip', slackWith({ 'general/2020-09-14.json': shared })));
     expect(new Set(uploaded).size).toBe(2);
-    expect(chat.machine.files()?.count).toBe(2);
+    expect(chat.machine.files().count).toBe(2);
   });
 
   it('imports direct messages, using a private group if a participant has no account', async () => {
@@ -339,7 +339,7 @@ describe('ImportRun with files', () => {
     }));
     return scratch.zip('a.zip', slackWith({ 'general/2020-09-14.json': posts }));
   }
-  const storedFiles = () => [...(chat.machine.files()?.all() ?? [])].map(({ name }) => name).toSorted();
+  const storedFiles = () => [...(chat.machine.files().all() ?? [])].map(({ name }) => name).toSorted();
 
   it.each([0, 1, 2, 3])(
     'imports every file in the next run if the disk is full after %i',

@@ -22,7 +22,7 @@ import { originOf, planFor } from '../../src/import-export/plan.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { Chat, n1, type TestConnection } from '../chat/harness.ts';
+import { n1, type Chat, type TestConnection } from '../chat/harness.ts';
 import { READ_BYTES } from './export-fixtures.ts';
 
 const NODE: TestConnection = { node: n1, number: 0 };

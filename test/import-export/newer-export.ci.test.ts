@@ -93,7 +93,7 @@ describe('revoking rights that a later export no longer grants', () => {
     ]);
     // A string in place of a list is a refusal: ben can no longer read the room.
     expect(driver.texts('ben', '#den')).toBeTypeOf('string');
-    expect(driver.chat.machine.people()?.byName('dora')?.ban).toBe('deactivated in Slack');
+    expect(driver.chat.machine.people().byName('dora')?.ban).toBe('deactivated in Slack');
     expect(await dryRun(laterExport)).toBe('');
   });
 
@@ -245,7 +245,7 @@ describe('new members of a private channel', () => {
   });
 
   it('are reported if the room is full, and added once it has space', async () => {
-    const { limits } = driver.chat.machine.conversations()!;
+    const { limits } = driver.chat.machine.conversations();
     driver.asNode({ kind: 'configure', limits: { ...limits, roomMembers: 1 } });
     const unaddedMembers = [{ room: '#den', names: ['cem'] }];
     expect(await runImport(laterExport)).toMatchObject({ unaddedMembers });
@@ -323,7 +323,7 @@ describe('imported messages that are older than a local post', () => {
   });
 
   it('are reported and skipped if they would push the local post out of the history', async () => {
-    const { limits } = driver.chat.machine.conversations()!;
+    const { limits } = driver.chat.machine.conversations();
     // The history keeps three lines, and the room already has two.
     driver.asNode({ kind: 'configure', limits: { ...limits, historyLines: 3 } });
     const later = slack(['ann', 'ben'], { messages });

@@ -47,8 +47,8 @@ it('importing again adds an old name that an earlier release did not store, also
   const post = rooms.asAnn({ kind: 'send', to: '#general2', text: 'hello', wallTimeMs: 0 });
   expect([post.kind, rooms.find('general')]).toEqual(['done', undefined]);
 
-  const lastId = rooms.chat.machine.conversations()!.last;
+  const lastId = rooms.chat.machine.conversations().last;
   await importInto(rooms.chat, EXPORT);
   expect(rooms.find('general')).toBe('#general2');
-  expect(rooms.chat.machine.conversations()!.last).toBe(lastId);
+  expect(rooms.chat.machine.conversations().last).toBe(lastId);
 });

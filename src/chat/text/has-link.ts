@@ -1,4 +1,4 @@
-/* The search filter `has:link`. Nodes apply it, and so does the chat page if its node is too old for that. */
+/* The search filter `has:link`. */
 
 import { parseAllFiles } from './file-address.ts';
 import type { Markup } from './inline-markup.ts';

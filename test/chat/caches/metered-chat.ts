@@ -71,7 +71,7 @@ export class MeteredChat {
     this.history.idle(this.machine);
 
     // The views create their caches on first use.
-    this.machine.conversations()!.line(this.hostile.account('ann'), messageId(2));
+    this.machine.conversations().line(this.hostile.account('ann'), messageId(2));
     this.machine.integrations();
     this.meters = newMeters();
   }
@@ -85,7 +85,7 @@ export class MeteredChat {
   /** Runs every query as this user, and yields each reply. */
   *everyQuery(user: string): Generator {
     const { hostile, history } = this;
-    const views = this.machine.conversations()!;
+    const views = this.machine.conversations();
     const random = seededRandom(hostile.account(user));
     const pick = <Item>(items: readonly Item[]): Item => items[random.below(items.length)]!;
     const rooms = [COMMON_ROOM, ...hostile.places.slice(0, 8).filter((place) => place.startsWith('#'))];
@@ -104,7 +104,7 @@ export class MeteredChat {
   /** Calls what a node calls for this user's devices, in the user's conversations. Yields each result. */
   *everyConversation(user: string): Generator {
     const { history } = this;
-    const views = this.machine.conversations()!;
+    const views = this.machine.conversations();
     const account = this.hostile.account(user);
     for (const [at, index] of views.conversationsOf(account).slice(0, MAX_CONVERSATIONS).entries()) {
       // A request that times out leaves its count unfinished.
@@ -116,7 +116,7 @@ export class MeteredChat {
       yield history.finish(views.reactions(account, chat.name, null));
       yield history.finish(views.activityMatch(account, last));
       // A cached list may still have accounts that have left, which get no notification.
-      const integrations = this.machine.integrations()!;
+      const integrations = this.machine.integrations();
       yield integrations.pushCandidates(last).filter((it) => integrations.noticeFor(it, last) !== null);
     }
   }

@@ -31,6 +31,7 @@ describe('the cache of edits from before version 4 of the rules', () => {
 
     users.type('ann', 'block|eve');
     for (const id of messages) users.type('eve', `edit|${id}|after`);
+    users.upgraded();
 
     // The first read creates the cache.
     users.texts('eve', '#room0');

@@ -34,7 +34,7 @@ export function checkConversations(machine: ChatMachine, pinned: readonly number
       );
     // From version 6 of the rules on, a deleted account keeps its memberships until its incremental cleanup
     // ends.
-    if (machine.conversations()?.hasDepartures === true) continue;
+    if (machine.conversations().hasDepartures) continue;
     for (const [account] of conversation.memberships)
       expect(state.accounts.get(account), 'deleted accounts have no memberships').toBeDefined();
   }

@@ -21,7 +21,7 @@ function chatWith(times: readonly number[], to = '#hall', version = VERSION_WITH
 
   const lines = users.history('ann', to).filter(({ kind }) => kind === 'text');
   const restored = copyOf(users.chat.machine);
-  return { results, lines, restored, views: restored.conversations()!, ann: users.account('ann') };
+  return { results, lines, restored, views: restored.conversations(), ann: users.account('ann') };
 }
 
 describe('a message after a corrected clock', () => {
@@ -117,7 +117,7 @@ describe.each([
   });
 
   it('offers the old messages of all runs to a deletion by date', () => {
-    const found = withoutYielding(restored.people()!.writtenBy({ beforeMs: day(25) }));
+    const found = withoutYielding(restored.people().writtenBy({ beforeMs: day(25) }));
     expect(totalOf(found).texts).toBe(times.filter((it) => it < day(25)).length);
   });
 });

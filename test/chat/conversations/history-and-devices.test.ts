@@ -153,7 +153,7 @@ describe('conversations', () => {
       }
 
       const account = chat.view(ann)!.account!.index;
-      const times = blocking(chat.machine.conversations()!)
+      const times = blocking(chat.machine.conversations())
         .linesAfter(account, 0, 10, 'all')
         .map((line) => line.wallTimeMs);
       // Sorting the times and removing duplicates changes nothing.
@@ -274,7 +274,7 @@ describe('conversations', () => {
     const account = chat.view(ann)!.account!.index;
 
     const page = (direction: 'before' | 'after', from: number) =>
-      blocking(chat.machine.conversations()!).page(account, '#a', { direction, from, max: 5 });
+      blocking(chat.machine.conversations()).page(account, '#a', { direction, from, max: 5 });
     // Only the two joins, lines 1 and 2, are visible. The 25 hidden lines would fill five pages.
     expect(page('before', Infinity)).toMatchObject({
       lines: [{ kind: 'joined' }, { kind: 'joined' }],
@@ -293,7 +293,7 @@ describe('conversations', () => {
     expect(linesFor(chat, 'bob')).toEqual(['']);
 
     const account = chat.view(bob)!.account!.index;
-    const page = blocking(chat.machine.conversations()!).page(account, '#a', {
+    const page = blocking(chat.machine.conversations()).page(account, '#a', {
       direction: 'before',
       from: Infinity,
       max: 9,
@@ -316,7 +316,7 @@ describe('conversations', () => {
   it('do not count deleted accounts toward the block limit', () => {
     const chat = new Chat();
     const ann = newUser(chat, 'ann');
-    const limits = { ...chat.machine.conversations()!.limits, blocked: 1 };
+    const limits = { ...chat.machine.conversations().limits, blocked: 1 };
     chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });
     const bob = newUser(chat, 'bob');
     chat.do(ann, { kind: 'block', name: 'bob' });

@@ -317,7 +317,7 @@ describe('message metadata', () => {
 
     const copy = copyOf(users.chat.machine, RULES);
     expect(copy.stateHash()).toBe(users.chat.machine.stateHash());
-    expect(copy.conversations()!.reactionsTo(users.account('ann'), messageId(id))).toMatchObject({
+    expect(copy.conversations().reactionsTo(users.account('ann'), messageId(id))).toMatchObject({
       reactions: [{ emoji: '👍', names: ['bob'] }],
     });
   });
@@ -327,7 +327,7 @@ describe('message metadata', () => {
     const sendAndReact = (chat: Chat, count: number): void => {
       for (let n = 0; n < count; n += 1) {
         chat.do(users.connectionOf('ann'), send('#hall', 'cake'));
-        chat.do(users.connectionOf('bob'), react(chat.machine.conversations()!.last));
+        chat.do(users.connectionOf('bob'), react(chat.machine.conversations().last));
       }
     };
 
@@ -383,7 +383,7 @@ describe('files', () => {
   };
   /** Those of the IDs whose files are still stored, separated by spaces. */
   const storedFiles = (users: HallUsers, ...ids: readonly string[]) =>
-    ids.filter((id) => users.chat.machine.files()!.find(id) !== null).join(' ');
+    ids.filter((id) => users.chat.machine.files().find(id) !== null).join(' ');
 
   it('are deleted when their message is deleted or edited to drop their address', () => {
     const users = new HallUsers();
@@ -458,7 +458,7 @@ describe('files', () => {
     for (const chat of [users.chat, restored]) {
       chat.do(NODE, { kind: 'limit-files', file: 50, inAll: 90, ofSender: 90 });
       chat.do(NODE, { kind: 'trim' });
-      expect(chat.machine.files()!.find('a')).toBeNull();
+      expect(chat.machine.files().find('a')).toBeNull();
     }
     expect(restored.machine.stateHash()).toBe(users.chat.machine.stateHash());
   });

@@ -82,7 +82,7 @@ export class ModelChecker {
       const account = accountIndex(index);
       expectEqual(blocking(views).online(account), online.map((it) => it.name).sort());
       if (state.quotas !== null)
-        expectEqual(this.chat.machine.people()?.at(index)?.unreadByOthers, state.quotas.unread(index));
+        expectEqual(this.chat.machine.people().at(index)?.unreadByOthers, state.quotas.unread(index));
 
       // The lines that the account's devices get.
       const readable = readableBy(state, conversations, index);

@@ -30,7 +30,7 @@ export class NamedUsers {
   }
 
   get views(): ConversationViews {
-    return this.chat.machine.conversations()!;
+    return this.chat.machine.conversations();
   }
 
   account(name: string): AccountIndex {

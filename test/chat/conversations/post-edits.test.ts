@@ -51,7 +51,7 @@ describe("an edit of a webhook's post", () => {
     chat.edit(id, ['d', 'e']);
     expect(chat.texts).toEqual(['d', 'e', 'next']);
     expect(chat.history('bob').at(-1)).toMatchObject({ kind: 'deletion', about: id + 2 });
-    const room = chat.machine.integrations()!.hook('k')!.firstRoom;
+    const room = chat.machine.integrations().hook('k')!.firstRoom;
     expect(chat.views.pinnedIn(chat.account('bob'), room)).toMatchObject({ messages: [] });
   });
 
@@ -98,7 +98,7 @@ describe("an edit of a webhook's post", () => {
       ['/files/f2/log', root, FLAG.thread | FLAG.continued],
       ['c', id, FLAG.thread],
     ]);
-    expect([...chat.machine.files()!.all()]).toHaveLength(2);
+    expect([...chat.machine.files().all()]).toHaveLength(2);
     expect(chat.views.reactionsTo(chat.account('bob'), id)).toMatchObject({ reactions: [{ emoji: '🎉' }] });
   });
 
@@ -175,7 +175,7 @@ describe('a code cannot edit', () => {
     const hash = chat.machine.stateHash();
     expect(chat.edit(id, ['changed'])).toBe('no-message');
     expect(chat.machine.stateHash()).toBe(hash);
-    expect(chat.machine.integrations()!.hook('k')!.posts.findEditable(id)).toBeUndefined();
+    expect(chat.machine.integrations().hook('k')!.posts.findEditable(id)).toBeUndefined();
   });
 
   it('a post from before version 8, whose code and parts are unknown', () => {

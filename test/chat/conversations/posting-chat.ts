@@ -52,7 +52,7 @@ export class PostingChat extends RetentionChat {
       const file = { id, name: 'log', type: 'text/plain', bytes: 10, checksum: '' };
       return { text: `${start}/files/${id}/log`, file };
     });
-    const account = this.machine.integrations()!.hook('k')!.bot.index;
+    const account = this.machine.integrations().hook('k')!.bot.index;
     return { text: '', parts, ticket: { account, clusterMs: this.chat.nowMs } };
   }
 

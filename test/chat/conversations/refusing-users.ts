@@ -19,7 +19,7 @@ export class RefusingUsers extends TypingUsers {
   }
 
   get people() {
-    return this.chat.machine.people()!;
+    return this.chat.machine.people();
   }
 
   /** Sends a message, and returns its ID. */

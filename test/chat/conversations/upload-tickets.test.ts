@@ -84,7 +84,7 @@ class Uploaders extends NamedUsers {
 
   /** Whether the chat stores this file. */
   has(id: string): boolean {
-    return this.chat.machine.files()?.find(id) !== null;
+    return this.chat.machine.files().find(id) !== null;
   }
 
   /** Lets time pass, and applies `trim`, which forgets expired uploads. */

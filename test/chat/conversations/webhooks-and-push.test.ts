@@ -193,7 +193,7 @@ function withPushEnabled(): TypingUsers {
 /** The user's push subscriptions, each as the number that was passed to `subscribeLine`. */
 const browsersOf = (users: TypingUsers, name = 'ann'): readonly string[] =>
   users.chat.machine
-    .integrations()!
+    .integrations()
     .subscriptions(users.account(name))
     .map(({ address }) => address.replace('https://push.example/', ''));
 
@@ -244,14 +244,14 @@ describe('push notifications', () => {
   it('keep the first signing key that a node submits', () => {
     const users = withPushEnabled();
     for (const key of ['first', 'second']) users.asNode({ kind: 'sign-push', key });
-    expect(users.chat.machine.integrations()?.key).toBe('first');
+    expect(users.chat.machine.integrations().key).toBe('first');
   });
 
   it('allow extra push services that an operator lists as host:port', () => {
     const users = withPushEnabled();
     const setServices = (services: string): string => users.asOperator({ kind: 'push-services', services });
     expect(setServices('push.example:443, [fd00::1]:8443')).toBe('ordered');
-    expect(users.chat.machine.integrations()?.services).toEqual(['push.example:443', '[fd00::1]:8443']);
+    expect(users.chat.machine.integrations().services).toEqual(['push.example:443', '[fd00::1]:8443']);
     expect(setServices('https://push.example')).toContain('name up to 10 services');
   });
 });

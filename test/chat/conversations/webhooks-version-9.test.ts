@@ -6,7 +6,7 @@ import { PostingChat } from './posting-chat.ts';
 const operate = (chat: PostingChat, command: OperatorCommand) =>
   chat.asNode({ kind: 'operate', operator: 'root', command });
 /** The webhook with this key, as a snapshot has it. */
-const savedHook = (chat: PostingChat, key = 'k') => copyOf(chat.machine).integrations()!.hook(key)!;
+const savedHook = (chat: PostingChat, key = 'k') => copyOf(chat.machine).integrations().hook(key)!;
 
 describe('a strict webhook', () => {
   const STRICT = { kind: 'hook', room: '#hall', name: 'ci', key: 'k', isStrict: true } as const;

@@ -107,7 +107,7 @@ describe("a member's invitation to a room", () => {
     users.chat.do(users.connectionOf('bob'), { kind: 'login', id: 'bob123', proof: { kind: 'none' } });
     users.type('bob', 'invite|#den|eve');
 
-    const copy = copyOf(users.chat.machine).conversations()!;
+    const copy = copyOf(users.chat.machine).conversations();
     expect(blocking(copy).rooms(users.account('eve'))).toMatchObject([{ name: '#den', role: 'invited' }]);
     expect(users.type('eve', 'join|#den')).toBe(JOINED);
   });
@@ -144,5 +144,5 @@ it('an invitation to sign up stays invalid if a ban from before the upgrade is l
   upgrade();
   unban();
 
-  expect(users.chat.machine.people()!.invitations).toEqual([]);
+  expect(users.chat.machine.people().invitations).toEqual([]);
 });

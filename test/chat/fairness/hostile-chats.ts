@@ -251,12 +251,12 @@ export class HostileChat {
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'join', room: COMMON_ROOM });
     this.do('ann', send(COMMON_ROOM, `tea @${BYSTANDER} @${HOSTILE}`));
     // Some views follow chains of replies only for an account that has muted a thread.
-    const muted = this.chat.machine.conversations()!.last;
+    const muted = this.chat.machine.conversations().last;
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'mute', message: muted, muted: true });
 
     // Activity tests each reply once more for an account that follows a thread.
     this.do('ann', send(COMMON_ROOM, 'tea'));
-    const followed = this.chat.machine.conversations()!.last;
+    const followed = this.chat.machine.conversations().last;
     for (const name of [BYSTANDER, HOSTILE])
       this.do(name, { kind: 'follow', message: followed, follows: true });
 

@@ -152,7 +152,7 @@ class TrialRun {
     for (const write of writes) {
       this.#apply(sender, write);
       for (let left = FOLLOW_UPS; left > 0; left--) {
-        const { needsTrimming, hasDepartures } = machine.conversations()!;
+        const { needsTrimming, hasDepartures } = machine.conversations();
         if (needsTrimming) this.#apply(sender, fromLeader({ kind: 'trim' }));
         if (hasDepartures) this.#apply(sender, fromLeader({ kind: 'depart' }));
       }
@@ -163,15 +163,15 @@ class TrialRun {
 
   /** A summary of what later commands need in order to reach the hostile state, such as logins and limits. */
   #outline(): string {
-    const views = this.#machine.conversations()!;
+    const views = this.#machine.conversations();
     const [place = ''] = this.#hostile.places;
     const users = USERS.map((user) => {
       const account = this.#hostile.chat.view(this.#hostile.connectionOf(user))?.account?.index;
-      const person = this.#machine.people()!.byName(user);
+      const person = this.#machine.people().byName(user);
       const { role, writes } = (account && views.room(account, place)) || {};
       return [account, role, writes, (person?.kept ?? 0) > this.#trial.size / 4, person?.ban];
     });
-    return JSON.stringify([users, views.limits, this.#machine.limits, this.#machine.files()!.limits]);
+    return JSON.stringify([users, views.limits, this.#machine.limits, this.#machine.files().limits]);
   }
 
   #apply(user: string, { name, body, isFromNode, afterMs = 0 }: Write): void {

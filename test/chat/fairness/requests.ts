@@ -144,7 +144,7 @@ export class Requests {
    */
   *postAndEdits(size: 'short' | 'longest'): Generator<Write> {
     const { machine } = this.#chat.chat;
-    const hook = machine.integrations()!.hook(WEBHOOK.key);
+    const hook = machine.integrations().hook(WEBHOOK.key);
     if (hook === null) return;
 
     const isLongest = size === 'longest';
@@ -161,12 +161,12 @@ export class Requests {
       roomIndex: hook.firstRoom,
       thread: { message: this.#chat.first(this.#flooded), isBroadcast: false },
       parts,
-      ticket: { account: hook.bot.index, clusterMs: machine.files()!.ticketClusterMs! },
+      ticket: { account: hook.bot.index, clusterMs: machine.files().ticketClusterMs },
       moreTexts,
       pendingId: size,
     } as const;
 
-    const message = messageId(machine.conversations()!.last + 1);
+    const message = messageId(machine.conversations().last + 1);
     yield { name: isLongest ? LONGEST_POST : 'command post', body: post, isFromNode: true };
     for (const editTexts of [moreTexts, [], moreTexts]) {
       const body = { kind: 'edit-post', key: WEBHOOK.key, message, text, moreTexts: editTexts } as const;
@@ -205,7 +205,7 @@ export class Requests {
     },
     message: (): number => {
       const first = this.#chat.first(this.#flooded);
-      const { last } = this.#chat.chat.machine.conversations()!;
+      const { last } = this.#chat.chat.machine.conversations();
       return this.#pick(first, first, this.#chat.latest(this.#flooded), last - 1, last);
     },
   };
@@ -218,7 +218,7 @@ export class Requests {
     const reader = this.#pick('program', 'person');
     if (handler === 'by-node') return null;
     const context: QueryContext = {
-      views: this.#chat.chat.machine.conversations()!,
+      views: this.#chat.chat.machine.conversations(),
       account: this.#chat.account(this.#user),
       reader,
       readable: (it) => it,
@@ -260,8 +260,8 @@ export class Requests {
     };
     const fixed = {
       machine,
-      views: machine.conversations()!,
-      integrations: machine.integrations()!,
+      views: machine.conversations(),
+      integrations: machine.integrations(),
       account: chat.account(this.#user),
       other: chat.account(person),
     };

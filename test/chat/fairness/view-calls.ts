@@ -146,11 +146,11 @@ const INTEGRATION_VIEWS = {
 
 const OTHER_VIEWS = {
   *exportPage({ machine, views, account, after }: Call): Generator<Pause, unknown> {
-    const people = machine.people()!;
+    const people = machine.people();
     const person = people.at(account)!;
     return yield* exportPage(person, views, people.webhooksBy(person.name), after);
   },
-  writtenBy: ({ machine, name }) => machine.people()!.writtenBy({ name, room: '', sinceMs: 1 }),
+  writtenBy: ({ machine, name }) => machine.people().writtenBy({ name, room: '', sinceMs: 1 }),
   takeChangedConnections: ({ machine }) => machine.takeChangedConnections(n1),
 } satisfies Record<string, Entry>;
 

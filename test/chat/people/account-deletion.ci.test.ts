@@ -113,7 +113,7 @@ describe('a deleted account', () => {
     for (const chat of [users.chat, copy])
       for (let step = 0; step < 2; step += 1)
         chat.do({ ...users.connectionOf('ben'), number: 0 }, { kind: 'depart' });
-    expect(machine.conversations()?.hasDepartures).toBe(false);
+    expect(machine.conversations().hasDepartures).toBe(false);
     expect(machine.stateHash()).toBe(users.chat.machine.stateHash());
   });
 
@@ -122,17 +122,17 @@ describe('a deleted account', () => {
     const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
     // Each command removes an account from `roomsOfAccount` / 5 rooms, so ann's three take three commands.
     chat.n1.service.nodeCommands.limitConversations(
-      { ...chat.cluster.machine.conversations()!.limits, roomsOfAccount: 5 },
+      { ...chat.cluster.machine.conversations().limits, roomsOfAccount: 5 },
       () => undefined,
     );
     ann.send('create|#a', 'create|#b', 'create|#c');
     ben.send('join|#c');
 
     ann.send('5|ann123');
-    expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(true);
+    expect(chat.cluster.machine.conversations().hasDepartures).toBe(true);
 
     for (let tick = 0; tick < 3; tick += 1) chat.advance(100);
-    expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(false);
+    expect(chat.cluster.machine.conversations().hasDepartures).toBe(false);
 
     // The two rooms in which ann was alone are gone, and ben has inherited the third.
     expect(ben.read()).toEqual(['[ann left #c]']);
@@ -157,7 +157,7 @@ describe('the operator command clear', () => {
       ['kept', 0],
     ] as const) {
       users.asOperator({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
-      expect(users.chat.machine.people()?.byName('ben')?.kept).toBe(remaining);
+      expect(users.chat.machine.people().byName('ben')?.kept).toBe(remaining);
     }
   });
 });

@@ -36,7 +36,7 @@ const operate = (command: OperatorCommand) =>
 const credentialOf = (name: string) => chat.machine.credentialById(`${name}123`)!;
 const listFor = (name: string) =>
   withoutYielding(
-    chat.machine.conversations()!.administration(credentialOf(name).account, { list: 'people', room: '' }),
+    chat.machine.conversations().administration(credentialOf(name).account, { list: 'people', room: '' }),
   );
 const lineOf = (name: string) =>
   (listFor('ann') as readonly string[]).find((line) => line.startsWith(`${name}|`));

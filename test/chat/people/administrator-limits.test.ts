@@ -60,7 +60,7 @@ it("apply overrides the uses, lifetime and sender that an administrator's invita
   chat.do(ann, { kind: 'administer', action });
 
   const annsAccount = 1;
-  expect(chat.machine.people()!.invitations).toMatchObject([
+  expect(chat.machine.people().invitations).toMatchObject([
     { uses: 1, untilMs: chat.nowMs + 7 * 24 * HOUR_MS, inviter: annsAccount },
   ]);
 });
@@ -82,5 +82,5 @@ it('a retried action takes effect once', () => {
 
   const attempt = () => chat.doNumbered(client, 2, { kind: 'administer', action: INVITATION });
   expect(attempt()).toEqual(attempt());
-  expect(chat.machine.people()!.invitations).toHaveLength(1);
+  expect(chat.machine.people().invitations).toHaveLength(1);
 });

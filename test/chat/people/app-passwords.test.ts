@@ -52,9 +52,10 @@ function connectDevice(secret: string, login: CommandBody): TestConnection {
 const loggedInAs = (connection: TestConnection): string | null =>
   chat.view(connection)?.account?.name ?? null;
 const appNames = (): readonly string[] =>
-  (chat.machine.conversations()?.apps(chat.machine.credentialById('ann123')!.account) ?? []).map(
-    (app) => app.name,
-  );
+  chat.machine
+    .conversations()
+    .apps(chat.machine.credentialById('ann123')!.account)
+    .map((app) => app.name);
 /** Runs an operator command. Its result on success is `ordered`. */
 const operate = (command: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
@@ -175,7 +176,7 @@ describe('an app password', () => {
     // Each action succeeds, but the kind of a successful result differs between them.
     expect(action()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
     expect(loggedInAs(irssi)).toBe(null);
-    expect(chat.machine.conversations()?.apps(account)).toEqual([]);
+    expect(chat.machine.conversations().apps(account)).toEqual([]);
     // The key no longer logs in. The result is `not-recognized` if the account is gone.
     expect(chat.do(chat.connect(), appLogin('key of irssi')).kind).toMatch(
       /^(?:check-again|not-recognized)$/,

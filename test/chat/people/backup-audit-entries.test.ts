@@ -28,7 +28,7 @@ function countsOf({ machine }: Chat): Record<string, number> {
   expect(copy.recomputeHash()).toBe(machine.stateHash());
 
   const counts: Record<string, number> = {};
-  for (const { what } of copy.people()!.auditLog.map(shownAuditEntry)) counts[what] = (counts[what] ?? 0) + 1;
+  for (const { what } of copy.people().auditLog.map(shownAuditEntry)) counts[what] = (counts[what] ?? 0) + 1;
   return counts;
 }
 
@@ -41,7 +41,7 @@ describe('backups in the audit log', () => {
     repeat(chat, MAX_AUDIT_ENTRIES, BACKUP);
 
     expect(countsOf(chat)).toEqual({ ban: 1, limits: 1, backup: MAX_AUDIT_ENTRIES });
-    expect(chat.machine.people()!.auditLog.some(({ by }) => by.startsWith('first'))).toBe(false);
+    expect(chat.machine.people().auditLog.some(({ by }) => by.startsWith('first'))).toBe(false);
   });
 
   it('displace actions under version 9', () => {

@@ -26,12 +26,12 @@ const node = { node: n1, number: 0 };
 
 const operate = (command: OperatorCommand): ChatResult =>
   chat.do(node, { kind: 'operate', operator: 'root', command });
-const personOf = (name: string) => chat.machine.people()!.byName(name)!;
+const personOf = (name: string) => chat.machine.people().byName(name)!;
 /** The user has opened the confirmation link that was sent to this address. */
 const confirmAddress = (name: string, mail: string): ChatResult =>
   chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });
 /** The accounts that may be sent an email about missed messages. */
-const emailCandidates = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
+const emailCandidates = (): readonly AccountIndex[] => chat.machine.people().emailCandidates(HOUR_MS);
 /** Records that the user was sent an email about the messages up to the ID `upTo`. */
 const recordEmail = (name: string, upTo: number): ChatResult =>
   chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
@@ -74,7 +74,7 @@ describe('an email address', () => {
     expect(operate({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
     operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
     expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailFromOperator: true });
-    expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({
+    expect(chat.machine.people().auditLog.at(-1)).toMatchObject({
       what: 'address',
       note: 'ann@example.com',
     });
@@ -210,7 +210,7 @@ describe('email about missed messages', () => {
     // A replica that is restored from a snapshot remembers the unsubscribe.
     const copy = copyOf(chat.machine);
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
-    expect(copy.people()?.emailCandidates(HOUR_MS)).toEqual([]);
+    expect(copy.people().emailCandidates(HOUR_MS)).toEqual([]);
 
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     confirmAddress('ann', 'ann@example.com');
@@ -237,12 +237,12 @@ describe('the mail server setting', () => {
 
   it('can be set, turned off, and turned on again with the same values', () => {
     expect(operate({ kind: 'mail', mail: 'on', ...server })).toMatchObject({ kind: 'ordered' });
-    expect(chat.machine.people()?.mailServer).toEqual(server);
+    expect(chat.machine.people().mailServer).toEqual(server);
     operate({ kind: 'mail', mail: 'off', server: '', from: '', user: '', password: '' });
-    expect(chat.machine.people()?.mailServer).toBe(null);
+    expect(chat.machine.people().mailServer).toBe(null);
     // Empty fields keep the earlier values.
     operate({ kind: 'mail', mail: 'on', server: '', from: '', user: '', password: '' });
-    expect(chat.machine.people()?.mailServer).toEqual(server);
+    expect(chat.machine.people().mailServer).toEqual(server);
   });
 
   it.each([

@@ -11,7 +11,7 @@ let chat: Chat;
 
 const submit = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
 const operate = (command: OperatorCommand) => submit({ kind: 'operate', operator: 'root', command });
-const personOf = (name: string) => chat.machine.people()!.byName(name)!;
+const personOf = (name: string) => chat.machine.people().byName(name)!;
 const confirm = (name: string, mail: string) =>
   submit({ kind: 'set-mail', account: personOf(name).account, mail });
 const ban = (name: string) => operate({ kind: 'ban', name, note: 'spam' });
@@ -28,8 +28,8 @@ const TERMS = { forMs: DAY_MS, note: '' };
 const invite = (to: string, uses = 1) => operate({ kind: 'invite', key: 'code', uses, to, ...TERMS });
 const inviteEach = (mail: string) =>
   operate({ kind: 'invite-team', invitees: [{ mail, key: 'own' }], ...TERMS });
-const usesLeft = () => chat.machine.people()?.invitations.map(({ uses }) => uses);
-const auditNotes = () => chat.machine.people()?.auditLog.flatMap(({ note }) => note || []);
+const usesLeft = () => chat.machine.people().invitations.map(({ uses }) => uses);
+const auditNotes = () => chat.machine.people().auditLog.flatMap(({ note }) => note || []);
 
 beforeEach(() => {
   chat = new Chat();
@@ -69,7 +69,7 @@ describe('the invitations of an address', () => {
     expect(usesLeft()).toEqual([1, 1, 1]);
 
     act();
-    expect(chat.machine.people()?.invitations).toMatchObject([{ number: 3 }]);
+    expect(chat.machine.people().invitations).toMatchObject([{ number: 3 }]);
   });
 
   it('leave a shared code to its other users, until a recipient is banned', () => {
@@ -119,7 +119,7 @@ describe('the ban of a user who never confirmed her address', () => {
     inviteEach(EVE);
     invite('steve@example.com');
     ban('eva');
-    expect(chat.machine.people()?.invitations).toMatchObject([{ number: 3 }]);
+    expect(chat.machine.people().invitations).toMatchObject([{ number: 3 }]);
     expect(inviteEach(EVE)).toMatchObject({ count: 0 });
 
     operate({ kind: 'unban', name: 'eva' });

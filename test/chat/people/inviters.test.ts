@@ -25,7 +25,7 @@ describe('sign-up invitation from a user', () => {
   it('records the inviter in the new account', () => {
     const { chat, inviter, register } = withInvitation();
     register();
-    expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(inviter);
+    expect(chat.machine.people().byName('ben')?.invitedBy).toBe(inviter);
   });
 
   it.each<OperatorCommand>([

@@ -136,7 +136,7 @@ it('random login and email commands keep the invariants and survive a snapshot',
       for (const played of play(steps.slice(at))) applyStep(restored, played);
       expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
       // A deleted account leaves its rooms in steps, which the leader submits.
-      for (let step = 0; step < 100 && restored.machine.conversations()?.hasDepartures === true; step += 1)
+      for (let step = 0; step < 100 && restored.machine.conversations().hasDepartures; step += 1)
         restored.do({ node: n1, number: 0 }, { kind: 'depart' });
       checkConversations(restored.machine);
     }),

@@ -82,7 +82,7 @@ describe('suspendIntegrations after a restore', () => {
   const post = (chat: Chat, key: string): ChatResult =>
     chat.do({ node: n1, number: 0 }, { kind: 'post', key, text: textInPlace('x') });
   /** What a restore has suspended: whether push is among it, and the number of webhooks. */
-  const suspended = (chat: Chat) => chat.machine.integrations()?.undecided;
+  const suspended = (chat: Chat) => chat.machine.integrations().undecided;
 
   it('disables push and webhooks until an operator re-enables them', () => {
     const chat = chatWithHooks();
@@ -93,7 +93,7 @@ describe('suspendIntegrations after a restore', () => {
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     const restored = chat.withMachine(copyOf(chat.machine));
-    expect(restored.machine.integrations()?.isPushEnabled).toBe(false);
+    expect(restored.machine.integrations().isPushEnabled).toBe(false);
     expect(suspended(restored)).toEqual({ push: true, webhooks: 1 });
     expect(post(restored, 'alerts')).toMatchObject({ why: 'banned', subject: RESTORED });
 
@@ -206,7 +206,7 @@ describe('operator commands', () => {
     // Only the message to the new ann counts against bob's quota of unread messages.
     chat.do(chat.connect(), create('ann'));
     expect(chat.do(bob, send('ann', 'who are you?')).kind).toBe('sent');
-    expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(1);
+    expect(chat.machine.people().byName('bob')?.unreadByOthers).toBe(1);
   });
 
   it('clear removes unread messages by recipient or by sender', () => {
@@ -224,7 +224,7 @@ describe('operator commands', () => {
 
     expect(operate(chat, { kind: 'clear', name: 'cleo', mail: 'kept' })).toMatchObject({ count: 1 });
     expect(chat.do(chat.connect(), collect('cleo123')).kind).toBe('nothing-kept');
-    expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(0);
+    expect(chat.machine.people().byName('bob')?.unreadByOthers).toBe(0);
   });
 
   it('are recorded in an audit log of the last 1,000 entries', () => {
@@ -233,15 +233,15 @@ describe('operator commands', () => {
     operate(chat, { kind: 'ban', name: 'ann', note: 'spam' }, 'wayne');
     // A refused command is not recorded.
     operate(chat, { kind: 'ban', name: 'nobody', note: '' });
-    expect(chat.machine.people()?.auditLog).toMatchObject([
+    expect(chat.machine.people().auditLog).toMatchObject([
       { number: 1, by: 'wayne', what: 'ban', subject: 'ann', note: 'spam' },
     ]);
 
     // 1,000 more entries push out entry 1.
     for (let n = 0; n < 1_000; n += 1) operate(chat, { kind: 'export', name: 'ann' });
-    const auditLog = chat.machine.people()?.auditLog ?? [];
+    const auditLog = chat.machine.people().auditLog;
     expect([auditLog.length, auditLog[0]?.number, auditLog.at(-1)?.number]).toEqual([1_000, 2, 1_001]);
-    expect(copyOf(chat.machine).people()?.auditLog).toEqual(auditLog);
+    expect(copyOf(chat.machine).people().auditLog).toEqual(auditLog);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 
@@ -320,7 +320,7 @@ describe('an account', () => {
     const chat = newChat();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: 1e12 });
     const ann = chat.createUser('ann');
-    const times = () => chat.machine.people()?.byName('ann');
+    const times = () => chat.machine.people().byName('ann');
     // Each command takes 1 ms: the creation comes 1 ms after `clock`, and the login 5,001 ms after that.
     expect(times()).toMatchObject({ createdMs: 1e12 + 1, loginMs: 1e12 + 1 });
     chat.advanceTime(5_000);

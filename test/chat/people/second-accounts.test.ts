@@ -12,8 +12,7 @@ const operate = (command: OperatorCommand) =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
 const setUp = (issuer: string) => operate({ kind: 'login', login: 'on', issuer, ...PROVIDER });
 const identityOf = (name: string) => ({ company: name, name, mail: `${name}@example.com`, displayName: '' });
-const isAsked = (name: string) =>
-  runView(chat.machine.people()!.access.mayGetSecondAccount(identityOf(name)));
+const isAsked = (name: string) => runView(chat.machine.people().access.mayGetSecondAccount(identityOf(name)));
 
 /** ann has only a password, and ben only single sign-on. */
 beforeEach(() => {

@@ -13,7 +13,7 @@ describe("an account's signing key", () => {
     chat.machine.saltLaterAccounts('z');
 
     const copy = copyOf(chat.machine);
-    expect([1, 2, 3, 4].map((it) => copy.files()?.signingKeyOf(it))).toEqual([
+    expect([1, 2, 3, 4].map((it) => copy.files().signingKeyOf(it))).toEqual([
       'key',
       'key 2:x',
       'key 3:z',
@@ -26,6 +26,6 @@ describe("an account's signing key", () => {
     const { machine } = new NamedUsers(['ann']).chat;
     const before = machine.stateHash();
     machine.saltLaterAccounts('x');
-    expect([machine.stateHash(), machine.files()?.signingKeyOf(2)]).toEqual([before, null]);
+    expect([machine.stateHash(), machine.files().signingKeyOf(2)]).toEqual([before, null]);
   });
 });

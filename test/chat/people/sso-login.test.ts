@@ -46,7 +46,7 @@ const operate = (command: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
 const loggedInAs = (connection: TestConnection): string | null =>
   chat.view(connection)?.account?.name ?? null;
-const personOf = (name: string) => chat.machine.people()!.byName(name)!;
+const personOf = (name: string) => chat.machine.people().byName(name)!;
 
 /** Connects a device, which is a client that numbers its requests, and logs it in with this command. */
 function connectDevice(secret: string, body: CommandBody): TestConnection {
@@ -156,7 +156,7 @@ describe('an SSO login', () => {
     expect(chat.do(connection, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
     chat.do(connection, annsLogin);
     chat.do(connection, { kind: 'logout' });
-    expect(chat.machine.people()?.emailCandidates(0)).toEqual([]);
+    expect(chat.machine.people().emailCandidates(0)).toEqual([]);
   });
 
   it('links the identity to the logged-in account, which keeps its password', () => {
@@ -238,7 +238,7 @@ describe('an SSO login', () => {
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     expect(chat.do(chat.connect(), ssoLogin('c-ann')).kind).toBe('logged-in');
-    expect(chat.machine.integrations()?.undecided).toEqual({ push: false, webhooks: 0 });
+    expect(chat.machine.integrations().undecided).toEqual({ push: false, webhooks: 0 });
   });
 });
 
@@ -260,7 +260,7 @@ describe('configuring the identity provider', () => {
   });
 
   it('is recorded in the audit log without the client secret', () => {
-    const [entry] = chat.machine.people()!.auditLog;
+    const [entry] = chat.machine.people().auditLog;
     expect(JSON.stringify(entry)).not.toContain('hush');
     expect(entry).toMatchObject({ what: 'login', subject: 'https://login.example.com' });
   });
@@ -292,9 +292,9 @@ describe('SSO login expiry', () => {
     // On day 30, the login expires. The machine learns the time from its next command, here a `trim`.
     chat.advanceTime(DAY_MS);
     chat.do({ node: n1, number: 0 }, { kind: 'trim' });
-    expect(chat.machine.people()?.hasExpiredSsoLogins).toBe(true);
+    expect(chat.machine.people().hasExpiredSsoLogins).toBe(true);
     expect(expireLogins()).toMatchObject({ count: 1 });
-    expect(chat.machine.people()?.hasExpiredSsoLogins).toBe(false);
+    expect(chat.machine.people().hasExpiredSsoLogins).toBe(false);
     expect([phone, irssi].map(loggedInAs)).toEqual([null, null]);
     expect(chat.view(phone)?.loggedOutBecause).toBe('lapsed');
     expect(personOf('ann').browsers, 'push subscriptions are deleted').toEqual([]);
@@ -314,7 +314,7 @@ describe('SSO login expiry', () => {
 
   it('ends downloads at once, before the leader has ended the logins', () => {
     const phone = connectDevice('phone', ssoLogin('c-ann', { name: 'ann' }));
-    const mayDownload = () => chat.machine.files()!.loggedInClients(personOf('ann').account);
+    const mayDownload = () => chat.machine.files().loggedInClients(personOf('ann').account);
     expect(mayDownload()).toEqual([clientKey('phone')]);
 
     chat.advanceTime(30 * DAY_MS);
@@ -376,7 +376,7 @@ it('SSO links survive a snapshot', () => {
 it('the private profile shows when an SSO login expires, and whether there is a password', () => {
   chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
   chat.createUser('bob', n1, 'own');
-  const profileOf = (name: string) => chat.machine.conversations()!.privateProfile(personOf(name).account);
+  const profileOf = (name: string) => chat.machine.conversations().privateProfile(personOf(name).account);
   const { ssoLoginMs, loginsExpireMs, ...others } = profileOf('ann');
   expect(loginsExpireMs - ssoLoginMs).toBe(30 * DAY_MS);
   expect(others).toEqual({ quietUntilMs: 0, quietHours: '', mail: 'ann@example.com', password: 'none' });

@@ -11,7 +11,7 @@ let chat: Chat;
 
 const submit = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
 const operate = (command: OperatorCommand) => submit({ kind: 'operate', operator: 'root', command });
-const personOf = (name: string) => chat.machine.people()!.byName(name)!;
+const personOf = (name: string) => chat.machine.people().byName(name)!;
 const confirm = (name: string, mail: string) =>
   submit({ kind: 'set-mail', account: personOf(name).account, mail });
 const ban = (name: string) => operate({ kind: 'ban', name, note: 'spam' });
@@ -229,7 +229,7 @@ describe('a password reset', () => {
 
     expect(confirm('ann', 'late@example.com')).toMatchObject({ why: 'link-used' });
     expect(personOf('ann')).toMatchObject({ mail: '', logins: 0 });
-    expect(chat.machine.people()?.invitations).toEqual([]);
+    expect(chat.machine.people().invitations).toEqual([]);
     expect([signOn('old-ann', ANN), useOneTimePassword()]).toEqual(['old-ann', 'ann']);
   });
 });

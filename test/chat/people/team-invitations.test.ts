@@ -11,7 +11,7 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 let chat: Chat;
 let ann: TestConnection;
 
-const people = () => chat.machine.people()!;
+const people = () => chat.machine.people();
 const asNode = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
 const operate = (command: OperatorCommand) => asNode({ kind: 'operate', operator: 'root', command });
 const listOf = (prefix: string, length = 100) =>
@@ -55,14 +55,14 @@ it("only one sending holds the claim on an invitation's email", () => {
   expect([take('one', 'claim'), take('one', 'claim'), take('two', 'claim')]).toEqual([true, true, false]);
   expect([take('two', 'release'), take('one', 'release'), take('two', 'claim')]).toEqual([false, true, true]);
   expect([take('two', 'sent'), take('two', 'release'), take('two', 'claim')]).toEqual([true, false, false]);
-  expect(copyOf(chat.machine).people()!.invitations).toEqual(people().invitations);
+  expect(copyOf(chat.machine).people().invitations).toEqual(people().invitations);
 });
 
 it('a used invitation is audited, and a flood of sign-ups pushes out only sign-ups', () => {
   operate({ kind: 'invite', key: 'many', uses: 10_000, forMs: 1e9, note: '' });
   for (let at = 0; at <= MAX_AUDIT_ENTRIES; at += 1) register('many', `user${at}x`);
 
-  const log = copyOf(chat.machine).people()!.auditLog.map(shownAuditEntry);
+  const log = copyOf(chat.machine).people().auditLog.map(shownAuditEntry);
   expect(log).toHaveLength(2 + MAX_AUDIT_ENTRIES);
   expect(log.slice(0, 3)).toMatchObject([
     { what: 'grant-admin' },

@@ -20,6 +20,6 @@ export class UserGroupUsers extends RefusingUsers {
   }
 
   unreadMentions(name: string): number | undefined {
-    return blocking(this.views).chatByName(this.account(name), '#hall')?.notifications?.mentions;
+    return blocking(this.views).chatByName(this.account(name), '#hall')?.notifications.mentions;
   }
 }

@@ -109,7 +109,7 @@ describe('members of a user group', () => {
 
     expect(change('devs', true)).toMatchObject({ kind: 'refused' });
     expect(change('oncall', false).kind).toBe('done');
-    expect(chat.machine.conversations()?.hasUserGroups(1 as never)).toBe(false);
+    expect(chat.machine.conversations().hasUserGroups(1 as never)).toBe(false);
   });
 
   it('have only their own memberships in their export', () => {
@@ -170,7 +170,7 @@ describe('the name of a user group', () => {
 
 describe('a mention of a user group', () => {
   const pushTo = (name: string) =>
-    users.chat.machine.integrations()!.noticeFor(users.account(name), users.views.last);
+    users.chat.machine.integrations().noticeFor(users.account(name), users.views.last);
 
   it('is stored as typed, and neither notifies nor adds a member outside the room', () => {
     users.type('eve', 'user-group|oncall|eve|yes');

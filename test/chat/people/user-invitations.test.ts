@@ -43,9 +43,7 @@ it("a user's invitation creates one account, which remembers that user", () => {
   for (const _ of ['first', 'repeated']) expect(invite('a')).toMatchObject({ action: 'invitation-made' });
   expect(register('a', 'ben')).toMatchObject({ kind: 'created' });
   expect(register('a', 'cleo')).toMatchObject({ why: 'no-invitation' });
-  expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(
-    chat.machine.credentialById('ann123')?.account,
-  );
+  expect(chat.machine.people().byName('ben')?.invitedBy).toBe(chat.machine.credentialById('ann123')?.account);
 });
 
 it("only unused invitations count toward a user's limit", () => {
@@ -71,20 +69,20 @@ it('an app password cannot invite', () => {
 });
 
 it("users' invitations never push operators' entries out of the audit log", () => {
-  const before = chat.machine.people()?.auditLog;
+  const before = chat.machine.people().auditLog;
   invite('a');
   register('a', 'ben');
 
   // Sign-ups are audited, within a limit of their own.
-  expect(chat.machine.people()?.auditLog.filter((it) => it.isSignUp !== true)).toEqual(before);
-  expect(chat.machine.people()?.byName('ben')?.inviter).toBe('ann');
+  expect(chat.machine.people().auditLog.filter((it) => it.isSignUp !== true)).toEqual(before);
+  expect(chat.machine.people().byName('ben')?.inviter).toBe('ann');
 });
 
 it('deleting a user deletes their invitations, and frees the quota', () => {
   setQuota('999');
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   operate({ kind: 'delete', name: 'ann' });
-  expect(chat.machine.people()?.invitations).toEqual([]);
+  expect(chat.machine.people().invitations).toEqual([]);
   expect(invite('more', chat.createUser('ben'))).toMatchObject({ action: 'invitation-made' });
 });
 

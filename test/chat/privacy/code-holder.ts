@@ -104,7 +104,7 @@ export class CodeHolder {
         makeKey: () => UPLOAD_KEY,
         issueUploadTicket: (account, _bytes, done) => {
           const id = uploadId((this.#ticketCount += 1));
-          const clusterMs = this.#machine.files()?.ticketClusterMs;
+          const clusterMs = this.#machine.files().ticketClusterMs;
           done({
             ticket: signUploadTicket(UPLOAD_KEY, { id, account, untilMs: TICKETS_UNTIL_MS, clusterMs }),
           });

@@ -196,7 +196,7 @@ class Script {
     const dice = this.#dice;
     const sender = this.#accountOf(this.#sender);
     const exported = this.#chat.machine.exportViews();
-    const views = this.#chat.machine.conversations()!;
+    const views = this.#chat.machine.conversations();
     const needsOwn = this.#kind === 'edit' || this.#kind === 'erase';
     const isPicky = dice.oneIn(2);
 
@@ -407,7 +407,7 @@ class Script {
     const name = OBSERVER;
 
     // Draw a change. Its weights depend on whether the observer is in the room, and whether it uses previews.
-    const isBlocked = blocking(this.#chat.machine.conversations()!)
+    const isBlocked = blocking(this.#chat.machine.conversations())
       .blocked(this.#accountOf(name))
       .includes(author);
     const outside = {

@@ -62,7 +62,7 @@ export class OfflineOutput {
   /** Sends the email that is due after an absence. It is not recorded in the log, so that more can follow. */
   async sendEmail(): Promise<void> {
     const { machine, disk, observer, wallTimeMs, record } = this.#parts;
-    const address = machine.people()!.at(observer)?.mail;
+    const address = machine.people().at(observer)?.mail;
 
     let nowMs = 0;
     const missed = new MissedMail({
@@ -90,7 +90,7 @@ export class OfflineOutput {
 
   export({ isOfOwnRooms }: { readonly isOfOwnRooms?: true }): void {
     const { machine, disk, observer, record } = this.#parts;
-    const people = machine.people()!;
+    const people = machine.people();
     const person = people.at(observer);
     if (person === null) return;
 
@@ -98,10 +98,10 @@ export class OfflineOutput {
     const isCompared = ({ id, message = id }: { id?: unknown; message?: unknown }): boolean =>
       !isOfOwnRooms ||
       typeof message !== 'number' ||
-      machine.conversations()!.seesLine(observer, messageId(message));
+      machine.conversations().seesLine(observer, messageId(message));
 
     for (let after: number | null = 0; after !== null;) {
-      const view = exportPage(person, machine.conversations()!, people.webhooksBy(person.name), after);
+      const view = exportPage(person, machine.conversations(), people.webhooksBy(person.name), after);
       const { records, next }: { records: readonly object[]; next: number | null } = disk.finish(view);
       record('export', [...records.filter(isCompared).map((it) => JSON.stringify(it)), `next ${next}`]);
       after = next;

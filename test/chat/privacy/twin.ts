@@ -136,7 +136,7 @@ export class Twin {
   }
 
   get lastId(): number {
-    return this.machine.conversations()!.last;
+    return this.machine.conversations().last;
   }
 
   get holder(): CodeHolder {
@@ -274,7 +274,7 @@ export class Twin {
     if (!this.#isTurnOpen) return;
     this.#isTurnOpen = false;
     // When the index behind Activity catches up is timing. It would depend on other users' mentions.
-    this.#disk.finish(this.machine.conversations()!.activity(accountIndex(1), { of: 'threads', below: 0 }));
+    this.#disk.finish(this.machine.conversations().activity(accountIndex(1), { of: 'threads', below: 0 }));
     if (this.#clients.size === 0) return;
     this.#harness.n1.service.tick();
     this.#settle();
@@ -403,14 +403,14 @@ export class Twin {
    * observable by design, so the twins finish retention at once.
    */
   #finishRetention(): void {
-    for (let left = MAX_TRIMS; left > 0 && this.machine.conversations()!.needsTrimming; left -= 1)
+    for (let left = MAX_TRIMS; left > 0 && this.machine.conversations().needsTrimming; left -= 1)
       this.#submit(this.#connectionFor(NODE), { kind: 'trim' });
   }
 
   /** A post brings its own ticket, which names the bot but lacks the time. */
   #withTicket(at: ConnectionRef, body: CommandBody): CommandBody {
     if (body.kind !== 'post' || body.ticket === undefined) return withTicket(this.machine, at, body);
-    return { ...body, ticket: { ...body.ticket, clusterMs: this.machine.files()?.ticketClusterMs ?? 0 } };
+    return { ...body, ticket: { ...body.ticket, clusterMs: this.machine.files().ticketClusterMs } };
   }
 
   /** Returns a connection for this sender, which is logged in if the account can log in. */
@@ -454,12 +454,12 @@ export class Twin {
     const account = this.#accountOf(by);
     if (account === null) return;
     const answer = (line: string): readonly string[] =>
-      this.#disk.finish(answerTo(line, this.machine.conversations()!, account, as === 'late'));
+      this.#disk.finish(answerTo(line, this.machine.conversations(), account, as === 'late'));
     // The queries of other users fill the caches that the node shares among accounts.
     if (!this.#isObserved(by)) return void answer(first);
     if (as === 'slow') {
       // Run up to four of the shortest turns now. The rest runs after the commands that follow.
-      const steps = answerTo(first, this.machine.conversations()!, account, false);
+      const steps = answerTo(first, this.machine.conversations(), account, false);
       budgets.turn = 1;
       for (let turns = budgetSeed % 4; turns >= 0; turns -= 1) if (steps.next().done === true) return;
       return void this.#slowQueries.push({ line: first, steps });

@@ -187,7 +187,7 @@ export function* callViews(
   drawn: ViewArguments,
   finish: Arguments['finish'],
 ): Generator<readonly [method: string, result: unknown]> {
-  const conversations = machine.conversations()!;
+  const conversations = machine.conversations();
   const args: Arguments = {
     ...drawn,
     account,

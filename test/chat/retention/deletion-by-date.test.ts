@@ -37,7 +37,7 @@ class DatedChat extends RetentionChat {
 
   /** What a deletion would remove. */
   count(beforeMs = BEFORE_MS) {
-    return totalOf(withoutYielding(this.machine.people()!.writtenBy({ beforeMs })));
+    return totalOf(withoutYielding(this.machine.people().writtenBy({ beforeMs })));
   }
 
   /**
@@ -116,7 +116,7 @@ describe('an operator deletes the messages dated before a day', () => {
 
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 2 }]);
     expect(chat.texts()).toEqual(['new']);
-    expect(chat.machine.people()?.auditLog).toMatchObject([
+    expect(chat.machine.people().auditLog).toMatchObject([
       { by: 'root', what: 'delete-messages', subject: '2023-11-15', note: '2 messages' },
     ]);
   });
@@ -216,7 +216,7 @@ describe('an operator deletes the messages dated before a day', () => {
       { kind: 'refused', why: 'future-day', subject: '2023-11-16' },
     ]);
     expect(chat.stored(sent)).toEqual(sent);
-    expect(chat.machine.people()?.auditLog).toEqual([]);
+    expect(chat.machine.people().auditLog).toEqual([]);
   });
 
   it('but not under version 6, and a user cannot', async () => {

@@ -116,7 +116,7 @@ export class RetentionChat extends NamedUsers {
   /** The IDs of the files that have a message, such as `f1`. */
   storedFiles(): readonly string[] {
     const ids = Array.from({ length: this.#files }, (_, at) => `f${at + 1}`);
-    return ids.filter((id) => this.machine.files()?.find(id));
+    return ids.filter((id) => this.machine.files().find(id));
   }
 
   /** Continues on a replica that is restored from a snapshot. */

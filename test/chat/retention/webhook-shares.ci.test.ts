@@ -83,12 +83,12 @@ class ShareChat extends RetentionChat {
   }
 
   botOf(key: string): number {
-    return this.machine.integrations()!.hook(key)!.bot.index;
+    return this.machine.integrations().hook(key)!.bot.index;
   }
 
   /** Those of the files that still exist. */
   kept(ids: readonly string[]): readonly string[] {
-    return ids.filter((id) => this.machine.files()!.find(id) !== null);
+    return ids.filter((id) => this.machine.files().find(id) !== null);
   }
 
   #upload(account: number, bytes: number) {
@@ -429,7 +429,7 @@ describe('new webhooks', () => {
     const chat = withLimit(3);
     expect(createInLoop(chat)).toBe(3);
     expect(chat.hook('h')).toMatchObject({ why: 'too-many-new-hooks', limit: 3 });
-    expect(chat.machine.people()!.byName('eve')).toMatchObject({ newWebhooks: 3 });
+    expect(chat.machine.people().byName('eve')).toMatchObject({ newWebhooks: 3 });
     expect(chat.hook('other', 'ann').kind).toBe('done');
 
     chat.advanceTime(HOUR_MS);
@@ -460,7 +460,7 @@ describe('new webhooks', () => {
     const chat = new ShareChat();
     chat.hook('h');
     const [bot, id] = [chat.botOf('h'), chat.postFile('h', 1)];
-    const isRecorded = (): boolean => chat.machine.files()!.isSpent(id, bot, chat.chat.nowMs);
+    const isRecorded = (): boolean => chat.machine.files().isSpent(id, bot, chat.chat.nowMs);
 
     expect(isRecorded()).toBe(true);
     chat.unhook('h');

@@ -176,7 +176,7 @@ describe.each(SPACE_LIMITS)('with a small %s', (limit) => {
           });
           chat.do(NODE, { kind: 'limit-files', file: 1e6, inAll: 1e9, ofSender: 1e9 });
         } else {
-          const people = chat.machine.people()!;
+          const people = chat.machine.people();
           const { account } = people.byName('eve')!;
           const written = withoutYielding(people.writtenBy({ name: 'eve', room: '#team', sinceMs: 0 }));
           for (const body of removalCommands(account, written, { last: state.lastMessage }))

@@ -36,7 +36,7 @@ class SmallChat extends RetentionChat {
     return {
       memoryMB: machine.memoryUse().usedBytes,
       storedMessages: machine.counts().messages,
-      filesMB: machine.files()!.bytes,
+      filesMB: machine.files().bytes,
     };
   }
 
@@ -158,7 +158,7 @@ describe('files under whenFull=refuse', () => {
     chat.limitFiles(10, 4);
     const refusal = untilRefused(() => chat.upload('ann', 1));
     expect(refusal).toMatchObject({ why: 'own-files-full', subject: 'filesOfSenderMB', limit: 4 });
-    expect(chat.machine.files()!.refusalOfUpload(chat.account('ann'), MIB)).toEqual(refusal);
+    expect(chat.machine.files().refusalOfUpload(chat.account('ann'), MIB)).toEqual(refusal);
     expect(chat.used.filesMB).toBe(4 * MIB);
 
     chat.do('ann', { kind: 'erase', message: messageId(chat.views.last) });
@@ -380,7 +380,7 @@ describe('the figures for operators', () => {
 
   it('measure the longest conversation while historyLines deletes', () => {
     const chat = new SmallChat('delete-oldest');
-    const { limits } = chat.machine.conversations()!;
+    const { limits } = chat.machine.conversations();
     chat.asNode({ kind: 'configure', limits: { ...limits, historyLines: 5 } });
     expect(percentOf(chat, 'historyLines')).toBe(80);
 

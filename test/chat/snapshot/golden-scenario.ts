@@ -59,7 +59,7 @@ export function recorderOf(chat: Chat, beforeStep: (machine: ChatMachine) => Cha
   };
   const operate = (command: OperatorCommand): void =>
     step(NODE, { kind: 'operate', operator: 'root', command }, command.kind);
-  const lastMessage = () => messageId(chat.machine.conversations()!.last);
+  const lastMessage = () => messageId(chat.machine.conversations().last);
 
   return { steps, step, operate, lastMessage };
 }

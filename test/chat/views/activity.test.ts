@@ -41,7 +41,7 @@ class Hall extends NamedUsers {
     const found = this.views.fullChat(this.account(name), room!);
     for (let turns = 1; ; turns += 1) {
       const { done, value } = found.next();
-      if (done === true) return { unread: value!.unread, mentions: value!.notifications!.mentions, turns };
+      if (done === true) return { unread: value!.unread, mentions: value!.notifications.mentions, turns };
     }
   }
 

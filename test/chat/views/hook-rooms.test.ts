@@ -127,7 +127,7 @@ describe("a webhook's view", () => {
   it('has the same IDs after a restore from a snapshot', () => {
     const rooms = withTwoRooms();
     rooms.importUser('slack T1 U1', 'ben');
-    const restored = copyOf(rooms.chat.machine).integrations()!.hook(hookKeyOf(CODE))!.names();
+    const restored = copyOf(rooms.chat.machine).integrations().hook(hookKeyOf(CODE))!.names();
     expect([restored.person('U1'), restored.room('C04DEV0X1YZ')]).toEqual(['ben', 'dev']);
   });
 });
@@ -181,7 +181,7 @@ describe('the old name of a room', () => {
   it('is in snapshots and in the hash', () => {
     const { machine } = withOps2().chat;
     const restored = copyOf(machine);
-    expect(restored.integrations()!.hook(hookKeyOf(CODE))!.ownRooms()[0]!.oldNames).toEqual(['ops']);
+    expect(restored.integrations().hook(hookKeyOf(CODE))!.ownRooms()[0]!.oldNames).toEqual(['ops']);
     expect(restored.stateHash()).toBe(machine.stateHash());
     expect(withOps2('dev').chat.machine.stateHash()).not.toBe(machine.stateHash());
   });

@@ -69,7 +69,7 @@ export class ImportedRooms {
   }
 
   get hook(): HookView {
-    return this.chat.machine.integrations()!.hook(hookKeyOf(CODE))!;
+    return this.chat.machine.integrations().hook(hookKeyOf(CODE))!;
   }
 
   /** The present name of the room that a post's `channel` finds. */

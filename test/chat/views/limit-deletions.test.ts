@@ -37,7 +37,7 @@ const estimate = ({ machine }: Chat, name: string, limit: number): number =>
 function deletedBy(chat: Chat, change: CommandBody): number {
   const before = chat.machine.counts().messages;
   expect(chat.do(NODE, change).kind).toBe('noted');
-  while (chat.machine.conversations()?.needsTrimming === true) chat.do(NODE, { kind: 'trim' });
+  while (chat.machine.conversations().needsTrimming) chat.do(NODE, { kind: 'trim' });
   return before - chat.machine.counts().messages;
 }
 

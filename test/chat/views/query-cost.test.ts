@@ -77,7 +77,7 @@ describe('query cost', () => {
     ann.send('create|#hall');
     const long = 'ß'.repeat(4_000);
     for (let at = 0; at < 200; at += 1) ann.send(`3|#hall|${long}`);
-    const views = chat.cluster.machine.conversations()!;
+    const views = chat.cluster.machine.conversations();
     const account = chat.cluster.machine.credentialById('ann123')!.account;
 
     const steps = [...search(views, account, 'nowhere')].length;
@@ -90,7 +90,7 @@ describe('query cost', () => {
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
     for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${'ß'.repeat(4_000)}`);
-    const views = chat.cluster.machine.conversations()!;
+    const views = chat.cluster.machine.conversations();
     const account = chat.cluster.machine.credentialById('ann123')!.account;
 
     const stepsFor = (typed: string): number => [...search(views, account, typed)].length;
@@ -109,7 +109,7 @@ describe('query cost', () => {
     for (let at = 0; at < 50; at += 1) ann.send(`3|#hall|${words.join(' ')}`);
 
     const includes = vi.spyOn(String.prototype, 'includes');
-    const views = chat.cluster.machine.conversations()!;
+    const views = chat.cluster.machine.conversations();
     const account = chat.cluster.machine.credentialById('ann123')!.account;
     const steps = search(views, account, `${words.join(' ')} none`);
     includes.mockClear();
@@ -131,12 +131,12 @@ describe('query cost', () => {
 
     const { machine } = chat.cluster;
     const account = machine.credentialById('bob123')!.account;
-    const [first] = blocking(machine.conversations()!).chats(account);
+    const [first] = blocking(machine.conversations()).chats(account);
     expect(first).toMatchObject({ unread: 50, notifications: { mentions: 50 } });
 
     const lineReads = vi.spyOn(MessageStore.prototype, 'line');
     const headerReads = vi.spyOn(MessageStore.prototype, 'lineHead');
-    expect(blocking(machine.conversations()!).chats(account)).toEqual([first]);
+    expect(blocking(machine.conversations()).chats(account)).toEqual([first]);
     // Only the last line is read, for its time.
     expect(lineReads).toHaveBeenCalledTimes(1);
     expect(new Set(headerReads.mock.calls.flat())).toEqual(new Set(lineReads.mock.calls.flat()));
@@ -149,14 +149,14 @@ describe('query cost', () => {
     ann.send('create|#hall');
     bob.send('join|#hall', 'block|ann');
     const { machine } = chat.cluster;
-    const from = machine.conversations()!.last;
+    const from = machine.conversations().last;
     ann.send(...Array.from({ length: 6_000 }, () => '3|#hall|hello'));
     chat.createUser('zoe').send('3|bob|see you');
     const account = machine.credentialById('bob123')!.account;
 
     // `isBehind` asks whether more than 1,000 lines follow. It gives up after five times as many hidden ones.
     const lines = vi.spyOn(MessageStore.prototype, 'line');
-    expect(withoutYielding(machine.conversations()!.isBehind(account, from, 1_000))).toBe(true);
+    expect(withoutYielding(machine.conversations().isBehind(account, from, 1_000))).toBe(true);
     expect(lines.mock.calls.length).toBeLessThanOrEqual(5_000);
 
     // Each call of `linesAfter` examines at most 256 lines, and returns how far it has got.
@@ -164,8 +164,8 @@ describe('query cost', () => {
     const query = { max: 64, of: 'all', scanBudget: 256 } as const;
     let steps = 0;
     const found: string[] = [];
-    for (let upTo: number = from; upTo < machine.conversations()!.last; steps += 1) {
-      const next = withoutYielding(machine.conversations()!.linesAfter(account, upTo, query));
+    for (let upTo: number = from; upTo < machine.conversations().last; steps += 1) {
+      const next = withoutYielding(machine.conversations().linesAfter(account, upTo, query));
       found.push(...next.lines.map(({ text }) => text));
       upTo = next.upTo;
     }

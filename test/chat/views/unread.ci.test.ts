@@ -60,7 +60,7 @@ class Hall extends TypingUsers {
 
   /** The mentions that `chats` counts (`unread`), or that a reminder email counts (`unseen`). */
   async mentions(counts: 'unread' | 'unseen'): Promise<number> {
-    return (await this.summary(counts)).notifications!.mentions;
+    return (await this.summary(counts)).notifications.mentions;
   }
 
   /** Whether a message is an entry of ann's Activity, and in which thread. */
@@ -71,7 +71,7 @@ class Hall extends TypingUsers {
   /** Whether ann would get a push notification of this message now. */
   async isPushed(id: number): Promise<boolean> {
     const match = await this.match(id);
-    return this.chat.machine.integrations()!.noticeFor(this.account('ann'), messageId(id), match) !== null;
+    return this.chat.machine.integrations().noticeFor(this.account('ann'), messageId(id), match) !== null;
   }
 }
 

@@ -33,7 +33,7 @@ class ModelledRoom {
   }
 
   get #last(): MessageId {
-    return this.#chat.machine.conversations()!.last;
+    return this.#chat.machine.conversations().last;
   }
 
   step(dice: Dice): void {
@@ -105,7 +105,7 @@ class ModelledRoom {
   }
 
   #answersOf(machine: ChatMachine, name: string) {
-    const views = machine.conversations()!;
+    const views = machine.conversations();
     const { account } = machine.credentialById(`${name}123`)!;
     const room = views.roomIndex(account, '#hall')!;
     const ids = [...this.#messages.keys()];
@@ -115,9 +115,9 @@ class ModelledRoom {
     return {
       activity: lines.map(({ id }) => id).toReversed(),
       live: ids.filter((id) => matchOf(id).isEntry),
-      pushed: ids.filter((id) => machine.integrations()!.noticeFor(account, id, matchOf(id)) !== null),
-      unread: withoutYielding(views.fullChat(account, room))?.notifications?.mentions,
-      emailed: withoutYielding(views.fullChat(account, room, 'unseen'))?.notifications?.mentions,
+      pushed: ids.filter((id) => machine.integrations().noticeFor(account, id, matchOf(id)) !== null),
+      unread: withoutYielding(views.fullChat(account, room))?.notifications.mentions,
+      emailed: withoutYielding(views.fullChat(account, room, 'unseen'))?.notifications.mentions,
     };
   }
 }

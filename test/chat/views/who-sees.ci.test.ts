@@ -168,7 +168,7 @@ function messageFromDisk(users: ThreeUsers, name: string, change: Line): Line | 
   const replica = new ChatMachine({ cold });
   const original = users.chat.machine;
   restore(replica, piecesOf(original));
-  const views = replica.conversations()!;
+  const views = replica.conversations();
 
   // The restored lines stay in memory, until long messages have filled their slab.
   users.chat.machine = replica;
@@ -242,7 +242,7 @@ describe('message visibility', () => {
         }
         for (const device of users.devices) expectViewsAgree(users, device);
         // A restored replica has no caches, and must give the same answers.
-        const restored = copyOf(users.chat.machine, RULES).conversations()!;
+        const restored = copyOf(users.chat.machine, RULES).conversations();
         for (const { account } of users.devices)
           expect(blocking(restored).chats(account)).toEqual(blocking(users.views).chats(account));
       }),

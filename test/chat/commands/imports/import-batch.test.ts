@@ -111,7 +111,7 @@ describe('import of a batch of lines', () => {
       { emoji: '👍', count: 2, names: ['ben', 'ann'] },
     ]);
     expect(withoutYielding(views(chat).pins(BEN, '#lobby'))).toMatchObject([{ text: 'hello' }]);
-    expect(chat.machine.files()?.find(file.id)).toEqual(file);
+    expect(chat.machine.files().find(file.id)).toEqual(file);
     expectConsistent(chat);
   });
 
@@ -429,7 +429,7 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch({ lines, opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three')] }));
 
-    const stored = [mine, first, second].map((file) => chat.machine.files()?.find(file!.id));
+    const stored = [mine, first, second].map((file) => chat.machine.files().find(file!.id));
     expect(stored).toEqual([mine, first, null]);
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['one', 'two', 'three']);
     expectConsistent(chat);
@@ -492,7 +492,7 @@ describe('undoing an import', () => {
     expect(chat.do(ann, { kind: 'file', to: 'ben', text: 'x', file })).toMatchObject({ why: 'no-upload' });
 
     chat.do(NODE, withFile);
-    expect(chat.machine.files()?.find(file.id)).toEqual(file);
+    expect(chat.machine.files().find(file.id)).toEqual(file);
   });
 
   it('removes the imported conversations, and allows importing them again', () => {
@@ -514,7 +514,7 @@ describe('undoing an import', () => {
     expect(blocking(views(chat)).rooms(ANN)).toEqual([]);
     // The webhook's bot account is gone too.
     expect(chat.names()).toEqual(['ann', 'ben']);
-    expect(chat.machine.people()?.auditLog).toMatchObject([
+    expect(chat.machine.people().auditLog).toMatchObject([
       { what: 'delete', subject: '3 conversations', note: 'from slack T1' },
     ]);
 

@@ -36,7 +36,7 @@ describe('import of users', () => {
 
     expect(chat.do(NODE, importUsers(zoe, ann))).toMatchObject({ count: 0 });
     expect(chat.names()).toEqual(['ann', 'ben', 'zoe']);
-    expect(chat.machine.people()?.auditLog).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
+    expect(chat.machine.people().auditLog).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
     expectConsistent(chat);
   });
 
@@ -53,7 +53,7 @@ describe('import of users', () => {
       NODE,
       importUsers({ ...zoe, displayName: 'Ann' }, { ...zoe, origin: 'slack T1 U5', name: 'yan' }),
     );
-    const shown = ['zoe', 'yan'].map((name) => chat.machine.people()?.byName(name)?.displayName);
+    const shown = ['zoe', 'yan'].map((name) => chat.machine.people().byName(name)?.displayName);
     expect(shown).toEqual(['', 'Zoë']);
   });
 

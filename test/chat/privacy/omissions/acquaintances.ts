@@ -89,7 +89,7 @@ export class Acquaintances {
     if (this.#admittedTo === null || this.#admittedTo.includes(conversation) || !('by' in step)) return;
     const isTimer = step.kind === 'command' && step.body.kind === 'fire';
     const sender = isTimer ? step.body.account : this.#machine.credentialById(`${step.by}123`)?.account;
-    if (sender === undefined || !this.#machine.people()!.at(sender)!.isGuest) return;
+    if (sender === undefined || !this.#machine.people().at(sender)!.isGuest) return;
 
     const isNew = (name: string): boolean => name !== BUILT_IN_NAME && !this.#known.at(-1)!.has(name);
     if (conversation.kind === 'room' || members.some(isNew))

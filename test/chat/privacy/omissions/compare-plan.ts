@@ -71,7 +71,7 @@ export async function comparePlan(plan: Plan): Promise<PlanComparison> {
       people?.note(step);
       steps.push(step);
       targets.push(stage.focus);
-      hasSeenUnfinishedDeletion ||= step.kind === 'line' && first.machine.conversations()!.needsTrimming;
+      hasSeenUnfinishedDeletion ||= step.kind === 'line' && first.machine.conversations().needsTrimming;
     }
 
     const differences: string[] = [];

@@ -116,7 +116,7 @@ export class Conversations {
       if (outline.settings?.topic) conversation.topics.add(outline.settings.topic);
     }
 
-    for (const { last } = this.#machine.conversations()!; this.#lastId < last;) {
+    for (const { last } = this.#machine.conversations(); this.#lastId < last;) {
       const message = stored.text(messageId((this.#lastId += 1)));
       if (message === null) continue;
       const conversation = this.#byIndex.get(message.conversation)!;

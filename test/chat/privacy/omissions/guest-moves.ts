@@ -63,7 +63,7 @@ function* comeAndGo(stage: Stage, by: string): Steps {
 
 /** The leader fires all of the observer's timers. */
 function* fireTimers(stage: Stage): Steps {
-  const timers = stage.twin.machine.conversations()!.dueTimers(Number.MAX_SAFE_INTEGER, 100);
+  const timers = stage.twin.machine.conversations().dueTimers(Number.MAX_SAFE_INTEGER, 100);
   for (const { account, number, dueMs, repeat } of timers) {
     const fields = { account, number, timing: { nowMs: dueMs, dueMs, repeat }, nextMs: dueMs + HOUR_MS };
     if (account === stage.accountOf(OBSERVER)) yield stage.command(NODE, { kind: 'fire', ...fields });

@@ -91,7 +91,7 @@ function request(stage: Stage, { method, url }: Route, { channel, message, isRep
   const ts = `${Math.floor((stored?.wallTimeMs ?? 0) / 1_000)}.${String(message).padStart(6, '0')}`;
 
   // The file is one of the holder's first uploads, or one that a user has sent.
-  const sent = dice.among([...(stage.twin.machine.files()?.all() ?? [])]);
+  const sent = dice.among([...stage.twin.machine.files().all()]);
   const file = sent === undefined || dice.oneIn(2) ? uploadId(1 + dice.below(3)) : sent.id;
 
   // The holder may also be a member, and read its own post. That can name users and open rooms, which no

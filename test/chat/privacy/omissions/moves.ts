@@ -111,7 +111,7 @@ export function* signUp(stage: Stage, name: string): Steps {
   yield stage.operate({ kind: 'registration', registration: 'open' });
 
   // Sign-up cannot be opened while a guest exists.
-  if (stage.twin.machine.people()!.registration !== 'open') yield* register(stage, name);
+  if (stage.twin.machine.people().registration !== 'open') yield* register(stage, name);
   else yield stage.command(ANONYMOUS, { kind: 'create', name, passwordHash: PASSWORD_HASH }, true);
   for (const to of known) yield stage.command(name, { kind: 'send', to, text: 'hi', wallTimeMs: 0 }, true);
 }

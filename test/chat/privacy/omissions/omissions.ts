@@ -179,8 +179,8 @@ export class Omissions {
     if (viewer === null) return;
 
     const people: People = {
-      isActive: (account) => this.#machine.people()!.at(account)?.ban === null,
-      isGuest: (account) => this.#machine.people()!.at(account)?.isGuest === true,
+      isActive: (account) => this.#machine.people().at(account)?.ban === null,
+      isGuest: (account) => this.#machine.people().at(account)?.isGuest === true,
     };
     for (const track of this.#tracks.values()) {
       const first = disclose(track.first, viewer, inquiry, people);

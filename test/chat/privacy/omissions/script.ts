@@ -221,7 +221,7 @@ export class Script {
 
   *#liftBans(): Steps {
     const stage = this.#stage;
-    const people = stage.twin.machine.people()!;
+    const people = stage.twin.machine.people();
     for (const name of OTHERS)
       if (people.at(stage.accountOf(name)!)?.ban !== null) yield stage.operate({ kind: 'unban', name });
   }

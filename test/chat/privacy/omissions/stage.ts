@@ -88,7 +88,7 @@ export class Stage {
 
   isGuest(name: string): boolean {
     const account = this.accountOf(name);
-    return account !== null && this.twin.machine.people()!.at(account)!.isGuest;
+    return account !== null && this.twin.machine.people().at(account)!.isGuest;
   }
 
   isIn(name: string, conversation = this.focus): boolean {

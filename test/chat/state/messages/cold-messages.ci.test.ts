@@ -31,7 +31,7 @@ import { blocking } from '../../views/blocking-views.ts';
 const ANN = accountIndex(1);
 
 const search = (machine: ChatMachine, history: SmallHistory, account: AccountIndex, word: string): Line[] =>
-  searchAll(machine.conversations()!, account, word, { finish: (steps) => history.finish(steps) });
+  searchAll(machine.conversations(), account, word, { finish: (steps) => history.finish(steps) });
 
 /** A chat with a history file, in which ann writes to #tea. */
 class TeaRoom {
@@ -53,7 +53,7 @@ class TeaRoom {
   say(text: string): number {
     this.chat.do(this.ann, { kind: 'send', to: '#tea', text, wallTimeMs: 0 });
     this.history.raw.settle();
-    return this.chat.machine.conversations()!.last;
+    return this.chat.machine.conversations().last;
   }
 
   /** Sends filler messages, which push earlier ones into the file. */
@@ -332,7 +332,7 @@ describe('loading a snapshot with interleaved mailboxes', () => {
 
     restoring.finish();
 
-    expect(machine.people()?.byName('ann')).toEqual(chat.machine.people()?.byName('ann'));
+    expect(machine.people().byName('ann')).toEqual(chat.machine.people().byName('ann'));
     const { reads, fileBytes } = history.file.status;
     expect(reads).toBeGreaterThan(0);
     expect(reads).toBeLessThanOrEqual(Math.ceil(fileBytes / pageBytes));
