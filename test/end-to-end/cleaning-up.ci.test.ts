@@ -46,6 +46,23 @@ it('users delete --with-messages deletes both, and users purge catches up after 
   expect(await cli('users purge mal')).toContain('Deleted 2 messages');
 });
 
+it('users delete-messages empties the history, tells the room, and suggests a purge', async () => {
+  const [ida, spammer] = [await cluster.connect('n1'), await cluster.connect('n1')];
+  for (const line of ['1|ida', 'create|#lounge']) await ida.ask(line);
+  for (const line of ['1|spammer', 'join|#lounge']) await spammer.ask(line);
+  expect(await ida.nextLine()).toBe('[spammer joined #lounge]');
+  for (let i = 0; i < 50; i += 1) {
+    await spammer.ask(`3|#lounge|buy ${i}`);
+    await ida.nextLine();
+  }
+
+  expect(await cli('users delete-messages spammer')).toMatch(
+    /^Deleted 50 messages from spammer\.\nTo delete all .* users purge spammer --dry-run\n$/,
+  );
+  expect(await ida.nextLine()).toMatch(/^\[an operator removed what spammer wrote from \d+ to \d+\]$/);
+  expect((await ida.askAll('history|#lounge')).filter((line) => line.includes('buy'))).toEqual([]);
+});
+
 it('users show prints the reason of a ban, or yes for a ban without one', async () => {
   await asNewUser('zed');
   expect(await cli('users show zed')).toContain('\nbanned=-\n');

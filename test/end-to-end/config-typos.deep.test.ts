@@ -3,23 +3,23 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
-import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 
 it('node and up start with the last valid settings, and status and doctor report the typo once', async () => {
-  // Under version 5 of the chat rules, `openAccounts` comes from the file. With "nowhere", new accounts need
-  // a password, which shows whether the last valid settings are in use.
-  const cluster = await launchWithVersion5Rules({ secret: newSecret() });
+  // With `strictPasswords`, new accounts need a password, which shows whether the last valid settings are in
+  // use. The cluster does not store that setting.
+  const cluster = await RealCluster.launch({ nodes: 1, secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;
-  const valid = readFileSync(file, 'utf8').replace('{', '{"openAccounts":"nowhere",');
+  const valid = readFileSync(file, 'utf8').replace('{', '{"strictPasswords":true,');
   writeFileSync(file, valid);
-  await cluster.untilLogged('n1', 'nowhere');
+  await cluster.untilLogged('n1', 'strictPasswords');
   await cluster.killAll();
 
   // First typo: a missing comma.
-  writeFileSync(file, valid.replace('"nowhere",', '"everywhere"'));
+  writeFileSync(file, valid.replace('"strictPasswords":true,', '"strictPasswords":false '));
   cluster.start('n1');
   await cluster.untilReady();
   expect(await (await cluster.connect('n1')).ask('1|ann')).toContain('password');

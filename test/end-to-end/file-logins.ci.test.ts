@@ -2,12 +2,11 @@
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fileUrlPath } from '../../src/chat/text/file-address.ts';
 import { createClient, type DeviceClient } from '../../src/client/index.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { picture } from '../web/media-bytes.ts';
-import { launchWithRules } from '../support/cluster-before-upgrade.ts';
 import { conclave, spawned } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -79,18 +78,6 @@ describe('by default', () => {
   it('a bare URL opens its file, and doctor suggests the setting', async () => {
     expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
     expect(await conclave.report(cluster, 'doctor')).toContain('settings fileAccess=login');
-  });
-
-  it('older rules refuse the setting', async () => {
-    const older = await launchWithRules(8);
-    onTestFinished(() => older.remove());
-
-    expect((await conclave.exits(1, older, 'settings', 'fileAccess=login')).stderr).toContain(
-      'fileAccess needs version 10',
-    );
-    expect(await conclave(older, 'settings')).toContain('fileAccess=link');
-    await conclave(older, 'settings', 'fileAccess=link');
-    expect(await conclave.report(older, 'doctor')).not.toContain('fileAccess');
   });
 });
 

@@ -5,9 +5,8 @@
 
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ScratchFolder, slackWith, type Contents } from '../import-export/export-fixtures.ts';
-import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { BIN } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -69,7 +68,7 @@ it('imports a Slack export and a later one, exports the chat, and undoes the imp
  * Imports a workspace with an open channel. Returns a newer export, in which vic has lost access to it, and
  * zoe has left.
  */
-async function newerExport(target: RealCluster, name: string): Promise<string> {
+async function newerExport(): Promise<string> {
   /** The files of an export. The arguments add fields to the channel, and to the user zoe. */
   const workspace = (channel: object, zoe: object = {}): Contents => ({
     'users.json': ['uma', 'vic', 'zoe'].map((user) => ({
@@ -80,35 +79,16 @@ async function newerExport(target: RealCluster, name: string): Promise<string> {
     })),
     'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
   });
-  const open = await scratch.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
-  await conclave(target, 'import', open, '--yes');
-  return scratch.zip(
-    `${name}-closed.zip`,
-    workspace({ members: ['uma'], is_private: true }, { deleted: true }),
-  );
+  const open = await scratch.zip('open.zip', workspace({ members: ['uma', 'vic'] }));
+  await conclave(cluster, 'import', open, '--yes');
+  return scratch.zip('closed.zip', workspace({ members: ['uma'], is_private: true }, { deleted: true }));
 }
 
 it('an import revokes access that a newer export no longer grants', async () => {
-  const path = await newerExport(cluster, 'new');
+  const path = await newerExport();
   expect(await conclave(cluster, 'import', path)).toMatch(/^ *revokes /m);
   await conclave(cluster, 'import', path, '--yes');
   // After the import, a new plan has nothing left to revoke.
   expect(await conclave(cluster, 'import', path)).not.toMatch(/revokes|fix access/);
-  expect(await conclave(cluster, 'people', 'list')).toMatch(/zoe.*banned/);
-});
-
-it('under rules version 5, an import prints commands that revoke that access', async () => {
-  const old = await launchWithVersion5Rules();
-  onTestFinished(() => old.remove());
-  const path = await newerExport(old, 'old');
-  const report = await conclave(old, 'import', path);
-  expect(report).toContain('#layoffs is private in Slack and open here.');
-
-  // The report has two commands: one bans zoe, and one restricts the channel. The test runs both.
-  const commands = [...report.matchAll(/ (users ban .*|import .*--restrict.*)/g)];
-  expect(commands).toHaveLength(2);
-  for (const [, command = ''] of commands) await conclave(old, ...command.split(' '));
-
-  expect(await conclave(old, 'import', path)).not.toContain('fix access');
-  expect(await conclave(old, 'people', 'list')).not.toContain('import-');
+  expect(await conclave(cluster, 'users', 'list')).toMatch(/zoe.*banned/);
 });

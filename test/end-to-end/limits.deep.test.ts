@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { unpackProgram } from '../releases/stored-release.ts';
 import type { CommandResult } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -145,17 +144,34 @@ describe('the limits of a new cluster', () => {
   });
 });
 
-describe('conclave limits with a node of 0.6.0', () => {
-  it('warns without a count, and changes the limit only after a yes', async () => {
-    cluster = await RealCluster.prepare({ nodes: 1 });
+describe('conclave limits memoryMB', () => {
+  it('can be raised up to the memory of the nodes, and only while all of them are up', async () => {
+    cluster = await RealCluster.launch();
     onTestFinished(() => cluster.remove());
-    cluster.start('n1', unpackProgram('0.6.0', join(cluster.folder, 'program')));
-    await cluster.untilReady();
     await untilLimitsAreSet();
-    expect((await onTerminal('n\n', 'historyDays=3')).code).toBe(1);
-    const { code, stdout } = await onTerminal('y\n', 'historyDays=3');
-    expect(code).toBe(0);
-    expect(stdout).toMatch(/from 36500 to 3 deletes an unknown number of messages[^]*historyDays=36500\n$/);
-    expect(await currentLimits()).toContain('historyDays=3\n');
+    for (const name of ['ann', 'bob']) await (await cluster.connect('n1')).ask(`1|${name}`);
+    const refusalOf = async (change: string): Promise<string> =>
+      (await conclave.exits(1, cluster, 'limits', change)).stderr;
+
+    // The next whole megabyte is just over the advised share.
+    const megabytes = Math.floor((await cluster.status('n1'))!.room.limitBytes / 2 ** 20) + 1;
+    expect(await conclave(cluster, 'limits', `memoryMB=${megabytes}`, 'accounts=300000')).toContain(
+      `Set memoryMB to ${megabytes}, accounts to 300000. Warning: this memoryMB is over 35%`,
+    );
+    expect(await currentLimits()).toContain(`memoryMB=${megabytes}\n`);
+
+    expect(await refusalOf('memoryMB=900000')).toContain('a node holds the chat twice');
+    expect(await refusalOf('accounts=1')).toContain('accounts cannot be less than');
+
+    // The memory of a node that is down is unknown.
+    const down = await cluster.follower();
+    await cluster.kill(down);
+    expect(await refusalOf(`memoryMB=${megabytes + 1}`)).toContain(
+      `${down} did not report how much is available`,
+    );
+
+    cluster.start(down);
+    await cluster.untilVoting(down);
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 });

@@ -6,7 +6,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { unpackProgram } from '../releases/stored-release.ts';
 import { Command } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -78,52 +77,5 @@ describe('conclave replay', () => {
 
     await conclave(cluster, 'members', 'remove', await cluster.follower());
     await expectVerified();
-  });
-
-  it('marks the nodes of 0.6.0 as unverified, whose command reads new recordings', async () => {
-    cluster = await RealCluster.prepare({ nodes: 1 });
-    const old = unpackProgram('0.6.0', join(cluster.folder, 'old'));
-    cluster.start('n1', old);
-    await cluster.untilReady();
-    const result = await conclave.attempt(cluster, 'replay');
-    expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('n1 is unverified') });
-    expect(result.stdout + result.stderr + readPage('replay.html')).not.toMatch(/passed|✓/);
-
-    // The other direction: the command of 0.6.0 reads the recording of a current node.
-    await cluster.kill('n1');
-    cluster.start('n1');
-    await cluster.untilReady();
-    const oldCommand = new Command(['replay'], cluster.folder, old);
-    expect({ ...(await oldCommand.ended), stderr: oldCommand.stderr }).toMatchObject({
-      code: 0,
-      stderr: '',
-    });
-  });
-
-  it('works while nodes run a release that does not record, even if one of them wins', async () => {
-    cluster = await RealCluster.prepare();
-    const old = unpackProgram('0.5.1', join(cluster.folder, 'old'));
-    for (const id of cluster.ids) cluster.start(id, old);
-    await cluster.untilReady();
-    expect((await conclave.exits(2, cluster, 'replay')).stderr).toMatch(
-      /there is no recording to replay.*No recording of n1/,
-    );
-
-    // Only n1 is upgraded, so only it records. It becomes the leader, and hands over to n2.
-    await cluster.kill('n1', 'SIGTERM');
-    cluster.start('n1');
-    await cluster.untilNodeReady('n1');
-    for (const next of ['n1', 'n2'])
-      await until(`${next} leads`, async () => {
-        await conclave.attempt(cluster, 'transfer', next);
-        return (await cluster.leader()) === next;
-      });
-
-    const result = await conclave.attempt(cluster, 'replay');
-    expect(result).toMatchObject({
-      code: 0,
-      stdout: expect.stringMatching(/^n1 handed over to n2 in \d+ ms/),
-    });
-    expect(readPage('replay.html')).toContain('n1 votes for n2');
   });
 });

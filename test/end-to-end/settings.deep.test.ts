@@ -1,18 +1,15 @@
 /*
- * Changes settings while a node runs. Under version 5 of the chat rules, they come from its configuration
- * file. From version 6 on, the cluster stores the shared ones (those that are the same for all nodes).
- * `strangers` is the key of the abuse limits, and `openAccounts` says from where accounts without a password
- * may be used.
+ * Changes settings while a node runs. The cluster stores the shared ones (those that are the same for all
+ * nodes), and the others come from the node's configuration file. `strangers` is the key of the abuse limits,
+ * and `openAccounts` says from where accounts without a password may be used.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendOperatorCommand } from '../../src/cli/admin/people.ts';
-import { NEWEST } from '../../src/chat/version-table.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
-import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
@@ -27,18 +24,13 @@ let cluster: RealCluster;
 let ann: LineClient;
 let originalConfig: Settings;
 
-/** Starts a node with this version of the rules for the enclosing `describe`. */
-function useNodeWithRules(version: number): void {
+/** Starts a node for the enclosing `describe`. */
+function useNode(): void {
   beforeAll(async () => {
-    cluster = await (version === 5 ? launchWithVersion5Rules() : RealCluster.launch({ nodes: 1 }));
-    await until(
-      `the rules have version ${version}`,
-      async () => (await cluster.status('n1'))?.versions.behaviour === version,
+    cluster = await RealCluster.launch({ nodes: 1 });
+    await until('the cluster stores the shared settings', async () =>
+      (await conclave.attempt(cluster, 'settings')).stdout.includes('publicUrl='),
     );
-    if (version > 5)
-      await until('the cluster stores the shared settings', async () =>
-        (await conclave.attempt(cluster, 'settings')).stdout.includes('publicUrl='),
-      );
     originalConfig = JSON.parse(readFileSync(cluster.config.file, 'utf8')) as Settings;
     ann = await cluster.connect('n1');
   });
@@ -97,14 +89,11 @@ const httpStatusForHost = (host: string): Promise<number | undefined> =>
       .end();
   });
 
-describe.each([
-  { version: 5, where: 'the file of a running node', change: editFile },
-  { version: NEWEST, where: 'the cluster', change: changeShared },
-])('changing a setting in $where (rules version $version)', ({ version, change }) => {
-  useNodeWithRules(version);
+describe('changing a setting of a running node', () => {
+  useNode();
 
   it('applies new limits to an open connection', async () => {
-    await change(
+    await changeShared(
       { openAccounts: 'nowhere', limits: { lineBytes: 256, commandsPerSecond: 1 } },
       'openAccounts changed from "loopback" to "nowhere"',
       'limits.lineBytes changed from 8192 to 256',
@@ -116,24 +105,24 @@ describe.each([
     // At one command per second, these would take minutes. They finish only because the limit is reset.
     const commands = Array.from({ length: 1_000 }, () => '2|ann');
     for (const command of commands) ann.send(command);
-    await change({}, 'limits.commandsPerSecond changed from 1 to 50000');
+    await changeShared({}, 'limits.commandsPerSecond changed from 1 to 50000');
     for (const _ of commands) expect(await ann.nextLine()).toContain("ann doesn't exist");
     expect(await ann.ask('1|ann')).toContain('Success');
   });
 
   it('counts existing connections against a lowered connection limit', async () => {
-    await change(
+    await changeShared(
       { limits: { connectionsPerAddress: 1 } },
       'limits.connectionsPerAddress changed from 1000 to 1',
     );
     const refused = new RawClient(cluster.node('n1').client);
     await refused.untilReceived('your address has 1 connections to this node already');
 
-    await change({ limits: { connections: 1 } }, 'limits.connections changed from 20000 to 1');
+    await changeShared({ limits: { connections: 1 } }, 'limits.connections changed from 20000 to 1');
     const another = new RawClient(cluster.node('n1').client);
     await another.untilReceived('this node has 1 connections already');
 
-    await change({}, 'limits.connections changed from 1 to 20000');
+    await changeShared({}, 'limits.connections changed from 1 to 20000');
     expect(await (await cluster.connect('n1')).ask('2|ann')).toBe('Account matched: ann');
   });
 
@@ -144,7 +133,7 @@ describe.each([
       wrongPasswords: 1,
       commandsPerSecond: 1,
     };
-    await change(
+    await changeShared(
       { strangers: abuseLimits },
       'strangers.trustedProxies changed from [] to ["127.0.0.0/8"]',
       'strangers.commandsPerSecond changed from 10000 to 1',
@@ -164,7 +153,7 @@ describe.each([
 
     // These commands would take minutes at one per second. They finish because the limits are reset.
     proxied.write('2|ann\n'.repeat(1_000));
-    await change(
+    await changeShared(
       { strangers: { trustedProxies: ['127.0.0.0/8'] } },
       'strangers.commandsPerSecond changed from 1 to 10000',
     );
@@ -175,27 +164,27 @@ describe.each([
     proxied.write('1|lee|secret of lee\n');
     await proxied.untilReceived('Your new Account ID: lee123');
     proxied.destroy();
-    await change({}, 'strangers.trustedProxies changed from ["127.0.0.0/8"] to []');
+    await changeShared({}, 'strangers.trustedProxies changed from ["127.0.0.0/8"] to []');
   });
 
   it('applies a new public URL and log level', async () => {
     // A node refuses an unknown host name with 421.
     expect(await httpStatusForHost('chat.example.com')).toBe(421);
     const nodes = originalConfig['nodes'] as readonly Settings[];
-    await change(
+    await changeShared(
       { nodes: [{ ...nodes[0], publicUrl: 'http://chat.example.com' }], log: { level: 'debug' } },
       'n1.publicUrl was set to "http://chat.example.com"',
       'log.level changed from "info" to "debug"',
     );
     expect(await httpStatusForHost('chat.example.com')).toBe(200);
 
-    await change({}, 'n1.publicUrl was removed', 'log.level changed from "debug" to "info"');
+    await changeShared({}, 'n1.publicUrl was removed', 'log.level changed from "debug" to "info"');
     expect(await httpStatusForHost('chat.example.com')).toBe(421);
   });
 });
 
 describe('conclave status after the configuration file changes', () => {
-  useNodeWithRules(NEWEST);
+  useNode();
 
   it('reports that a shared setting has no effect in the file, and the command to apply it', async () => {
     await editFile({ limits: { lineBytes: 256 } }, 'has no effect');

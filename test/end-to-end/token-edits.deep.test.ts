@@ -1,6 +1,6 @@
 /*
- * Slack's and Mattermost's own clients edit and repeat posts, on a node with version 8 of the rules. ann owns
- * #ops, and reads what arrives. Two webhooks post there.
+ * Slack's and Mattermost's own clients edit and repeat posts, on a real node. ann owns #ops, and reads what
+ * arrives. Two webhooks post there.
  */
 
 // oxlint-disable unicorn/require-post-message-target-origin -- Slack's method has the name of a window's.

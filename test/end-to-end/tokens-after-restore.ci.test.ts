@@ -65,7 +65,7 @@ async function signUp(name: string) {
   for (const line of [`1|${name}|${PASSWORD}`, `create|#${name}`, `hook|#${name}|${name}|${secret}`])
     await ask(line);
   await operator(`/people/${name}/address`, { mail: `${name}@example.com` });
-  return { name, secret, ask, account: (await storedChat()).people()!.byName(name)!.account };
+  return { name, secret, ask, account: (await storedChat()).people().byName(name)!.account };
 }
 
 /** Returns the part of the requested email that the pattern captures. */
@@ -143,7 +143,7 @@ beforeAll(async () => {
 
   const [ann, phone] = [await signUp('ann'), new Browser()];
   await ann.ask(`push|https://localhost:1/phone|${phone.key}|${phone.auth}`);
-  await until('the signing key is stored', async () => (await storedChat()).files()?.uploadKey);
+  await until('the signing key is stored', async () => (await storedChat()).files().uploadKey);
   anns = await tokensOf(ann);
   await conclave(cluster, 'backup', 'monday');
   await restartAfter(async () =>
@@ -182,11 +182,11 @@ describe.each(['restore', 'recover'])('after %s', (command) => {
   }, 180_000);
 
   it('no push subscription remains', async () => {
-    expect((await storedChat()).people()?.byName('ann')?.browsers).toEqual([]);
+    expect((await storedChat()).people().byName('ann')?.browsers).toEqual([]);
   });
 
   it("a saved account's tokens from release 1.0 are valid", async () => {
-    const key = (await storedChat()).files()!.uploadKey!;
+    const key = (await storedChat()).files().uploadKey!;
     const payload = { id: newFileId(), account: 1, untilMs: Date.now() + 3_600_000 };
 
     expect(await opening(`${site}/mail/end?ticket=${sign(key, 'end of mail', payload)}`)()).toBe(true);

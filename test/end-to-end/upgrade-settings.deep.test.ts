@@ -1,33 +1,27 @@
 /*
- * Up to release 0.5.1 (version 5 of the chat rules), each node reads all settings from its own file. The
- * upgrade moves the shared ones into the cluster. `strangers.wrongPasswords`, an abuse limit, serves as the
- * example.
+ * Up to release 0.5.1, each node read all settings from its own file. The first leader on such data copies
+ * the shared ones into the cluster. `strangers.wrongPasswords`, an abuse limit, serves as the example.
  */
 
-import { afterAll, describe, expect, it } from 'vitest';
-import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
+import { expect, it } from 'vitest';
 import { conclave } from '../support/conclave.ts';
-import type { RealCluster } from '../support/real-cluster.ts';
+import { prepareOnStoredData } from '../support/stored-cluster.ts';
+import { until } from '../support/until.ts';
 
-describe('conclave upgrade from 0.5.1', () => {
-  let cluster: RealCluster;
-  afterAll(() => cluster?.remove());
+it("the data of 0.5.1 adopts the file's settings, and an outdated file causes no warning", async () => {
+  const cluster = await prepareOnStoredData('0.5.1', { strangers: { wrongPasswords: 7 } });
+  cluster.startAll();
+  await cluster.untilReady();
+  await until('the cluster stores the setting', async () =>
+    (await conclave.attempt(cluster, 'settings')).stdout.includes('strangers.wrongPasswords=7'),
+  );
 
-  it('lists the settings that it moves into the cluster; an outdated file causes no warning', async () => {
-    cluster = await launchWithVersion5Rules({ strangers: { wrongPasswords: 7 } });
-    expect(await conclave(cluster, 'upgrade')).toContain(
-      '  strangers.wrongPasswords=7\nRemove them from the configuration file on every machine.',
-    );
-    expect(await conclave(cluster, 'upgrade')).not.toContain('wrongPasswords');
+  const note = 'Remove strangers.wrongPasswords from the files of n1, n2 and n3.';
+  expect((await conclave.exits(0, cluster, 'settings', 'strangers.wrongPasswords=4')).stderr).toContain(note);
+  await cluster.untilLogged('n1', 'is outdated');
+  expect((await cluster.status('n1'))?.alarms).toEqual([]);
 
-    const note = 'Remove strangers.wrongPasswords from the file of n1.';
-    expect((await conclave.exits(0, cluster, 'settings', 'strangers.wrongPasswords=4')).stderr).toContain(
-      note,
-    );
-    await cluster.untilLogged('n1', 'is outdated');
-    expect((await cluster.status('n1'))?.alarms).toEqual([]);
-    const stdout = await conclave.report(cluster, 'doctor');
-    expect(stdout).toContain(note);
-    expect(stdout).not.toContain('wrongPasswords=7');
-  });
+  const stdout = await conclave.report(cluster, 'doctor');
+  expect(stdout).toContain(note);
+  expect(stdout).not.toContain('wrongPasswords=7');
 });

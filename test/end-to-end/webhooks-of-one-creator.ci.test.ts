@@ -1,6 +1,5 @@
 /*
- * What the webhooks of one user can do together, on a real node with small limits. The node starts on
- * version 7 of the rules, and is upgraded after the first test.
+ * What the webhooks of one user can do together, on a real node with small limits.
  *
  * `hook|ROOM|NAME|CODE` creates a webhook or replaces its code, and `unhook|ROOM|NAME` deletes it. A request
  * may start with a tag, `#t1|`. Its reply then has lines that start with `#t1|+|`, and ends with `#t1|ok` on
@@ -12,10 +11,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { launchWithRules } from '../support/cluster-before-upgrade.ts';
 import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
-import type { RealCluster } from '../support/real-cluster.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
@@ -71,34 +69,13 @@ async function uploadUrl(hook: string): Promise<string> {
 const upload = (url: string): Promise<Response> => fetch(url, { method: 'POST', body: 'x' });
 
 beforeAll(async () => {
-  cluster = await launchWithRules(7);
+  cluster = await RealCluster.launch({ nodes: 1 });
   await conclave(cluster, 'limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');
 });
 
 afterAll(() => cluster?.remove());
 
-describe("the files of one user's webhooks under version 7", () => {
-  it('share a quota, which a new webhook does not reset', async () => {
-    const eve = await creatorOf('eve', 'e1');
-    // The quota is 1 MB. One webhook alone is never refused, because it only displaces its own files.
-    expect([await postFile('e1'), await postFile('e1'), await postFile('e1')]).toEqual([200, 200, 200]);
-
-    await request(eve, 'unhook|#eve|e1');
-    await request(eve, `hook|#eve|e2|${codeOf('e2')}`);
-    // The files of e1 still fill the quota, so e2 can upload by none of the three routes.
-    expect(await postFile('e2')).toBe(503);
-    expect((await call('e2', '/api/v4/files?filename=a.txt', 'x')).status).toBe(429);
-    expect((await call('e2', '/api/files.getUploadURLExternal', 'filename=a&length=1')).status).toBe(429);
-    expect((await call('e2', `/hooks/${codeOf('e2')}`, 'text still works')).status).toBe(200);
-  });
-});
-
 describe("the files of one user's webhooks", () => {
-  beforeAll(async () => {
-    await conclave(cluster, 'upgrade');
-    await cluster.untilNewestRules();
-  });
-
   it("share a quota, in which a new webhook's file displaces those of a deleted one", async () => {
     const dan = await creatorOf('dan', 'd1');
     const before = await storedFiles();

@@ -1,12 +1,14 @@
 /* Real nodes whose clocks are all wrong, or that return from a long outage. */
 
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/base/units.ts';
-import { unpackProgram } from '../releases/stored-release.ts';
+import { NOTES_FOLDER } from '../../src/disk/disk.ts';
 import { conclave } from '../support/conclave.ts';
 import { MachineClocks } from '../support/machine-clocks.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { prepareOnStoredData } from '../support/stored-cluster.ts';
 import { until } from '../support/until.ts';
 
 const WAITING = 'reminders and scheduled posts wait';
@@ -14,16 +16,12 @@ const WAITING = 'reminders and scheduled posts wait';
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 
 /** A chat in which ann has a reminder, two posts and a daily post, all due within 90 minutes. */
-async function chatWithTimers(nodes: number, release?: string) {
+async function chatWithTimers(nodes: number) {
   const cluster = await RealCluster.prepare({ nodes });
   onTestFinished(() => cluster.remove());
   const clocks = new MachineClocks(cluster.folder);
-  const firstProgram = clocks.programFor(release && unpackProgram(release, join(cluster.folder, 'old')));
-  for (const id of cluster.ids) cluster.start(id, firstProgram);
-  await until('the cluster has left its first version', async () => {
-    await cluster.untilReady();
-    return (await cluster.status('n1'))!.versions.behaviour > 1;
-  });
+  for (const id of cluster.ids) cluster.start(id, clocks.program);
+  await cluster.untilReady();
 
   /** Sends lines as ann, through the leader. Returns the replies to the last. */
   async function ask(...lines: readonly string[]): Promise<readonly string[]> {
@@ -53,6 +51,13 @@ async function chatWithTimers(nodes: number, release?: string) {
     await cluster.untilReady();
   }
 
+  /** Stops all nodes, and removes their notes of the settled date, which releases before 1.2.0 did not keep. */
+  async function stopWithoutDateNotes(): Promise<void> {
+    await cluster.killAll();
+    for (const id of cluster.ids)
+      rmSync(join(cluster.dataDir(id), NOTES_FOLDER, 'settled-date.json'), { force: true });
+  }
+
   const isWaiting = async (): Promise<boolean> =>
     (await cluster.status(await cluster.leader()))!.alarms.some((it) => it.startsWith(WAITING));
 
@@ -64,7 +69,7 @@ async function chatWithTimers(nodes: number, release?: string) {
     expect(await ask('later')).toEqual(timers);
   }
 
-  return { cluster, clocks, timers, ask, boot, isWaiting, expectRunningTimers };
+  return { cluster, clocks, timers, ask, boot, stopWithoutDateNotes, isWaiting, expectRunningTimers };
 }
 
 describe.each([1, 3])('a chat on %i nodes', (nodes) => {
@@ -116,24 +121,22 @@ describe.each([1, 3])('a chat on %i nodes', (nodes) => {
     expect(await chat.isWaiting()).toBe(false);
   });
 
-  it('does not wait after an upgrade from 1.1.0, although nobody has written for 25 minutes', async () => {
-    const chat = await chatWithTimers(nodes, '1.1.0');
+  it('does not wait without notes of the date, although nobody has written for 25 minutes', async () => {
+    const chat = await chatWithTimers(nodes);
     const lastIndex = async () => (await chat.cluster.status(await chat.cluster.leader()))!.lastIndex;
     const before = await lastIndex();
     chat.clocks.skip(25 * MINUTE_MS);
     await until('the leader has done its upkeep', async () => (await lastIndex()) > before);
 
-    for (const id of chat.cluster.ids) {
-      await chat.cluster.kill(id, 'SIGTERM');
-      chat.cluster.start(id, chat.clocks.program);
-      await chat.cluster.untilReady();
-    }
+    await chat.stopWithoutDateNotes();
+    await chat.boot(0);
     expect(await chat.isWaiting()).toBe(false);
     await chat.expectRunningTimers();
   });
 
-  it('waits if its first boot after 1.1.0 has wrong clocks', async () => {
-    const chat = await chatWithTimers(nodes, '1.1.0');
+  it('waits if it boots with wrong clocks, and without notes of the date', async () => {
+    const chat = await chatWithTimers(nodes);
+    await chat.stopWithoutDateNotes();
     await chat.boot(2 * HOUR_MS);
     await until('timers wait', chat.isWaiting);
 
@@ -143,9 +146,10 @@ describe.each([1, 3])('a chat on %i nodes', (nodes) => {
   });
 });
 
-it('a node that first starts after 1.1.0 does not adopt the wrong date of the others', async () => {
-  const { cluster, clocks, ask, isWaiting, expectRunningTimers } = await chatWithTimers(3, '1.1.0');
-  await cluster.killAll();
+it('a node that starts late without a note of the date does not adopt the wrong date of the others', async () => {
+  const { cluster, clocks, ask, stopWithoutDateNotes, isWaiting, expectRunningTimers } =
+    await chatWithTimers(3);
+  await stopWithoutDateNotes();
   clocks.setError(2 * HOUR_MS);
   for (const id of ['n1', 'n2']) cluster.start(id, clocks.program);
   for (const id of ['n1', 'n2']) await cluster.untilNodeReady(id);
@@ -159,6 +163,16 @@ it('a node that first starts after 1.1.0 does not adopt the wrong date of the ot
   clocks.setError(0);
   await until('timers no longer wait', async () => !(await isWaiting()));
   await expectRunningTimers();
+});
+
+it('timers wait if the data of 1.1.0 first starts with wrong clocks', async () => {
+  const cluster = await prepareOnStoredData('1.1.0');
+  const clocks = new MachineClocks(cluster.folder);
+  clocks.setError(1_100 * DAY_MS);
+  for (const id of cluster.ids) cluster.start(id, clocks.program);
+  await cluster.untilReady();
+
+  for (const id of cluster.ids) expect((await cluster.status(id))!.alarms.join()).toContain(WAITING);
 });
 
 it('a single node follows its own clock once the other member is removed', async () => {

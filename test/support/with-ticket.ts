@@ -3,8 +3,8 @@ import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, type NodeId } from '../../src/chat/ids.ts';
 
 /**
- * Adds the `ticket` that a node adds to a command with files from version 7 of the rules on, as if the sender
- * had just uploaded them. Returns any other command unchanged.
+ * Adds the `ticket` that a node adds to a command with files, as if the sender had just uploaded them.
+ * Returns any other command unchanged.
  */
 export function withTicket(
   machine: ChatMachine,
@@ -14,8 +14,6 @@ export function withTicket(
   if (body.kind !== 'file' && body.kind !== 'answer' && body.kind !== 'files' && body.kind !== 'picture')
     return body;
   const account = machine.connection(node, connectionNumber(number))?.account?.index;
-  const clusterMs = machine.files()?.ticketClusterMs;
-  return account === undefined || clusterMs === undefined
-    ? body
-    : { ...body, ticket: { account, clusterMs } };
+  if (account === undefined) return body;
+  return { ...body, ticket: { account, clusterMs: machine.files().ticketClusterMs } };
 }

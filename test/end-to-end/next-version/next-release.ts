@@ -1,5 +1,6 @@
 /* A made-up next release for upgrade tests. Its rules differ visibly from the current ones. */
 
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { programOf } from '../../support/next-program.ts';
@@ -21,6 +22,6 @@ const redirectingRules: Rules = (state, from, command) => {
 /** Changes both the format of log batches and the result of a command. */
 export const NEXT_RELEASE: Release = {
   version: '99.0.0',
-  program: programOf(RULES.length + 1),
+  program: { ...programOf(RULES.length + 1), floor: FLOOR },
   rules: [...RULES, redirectingRules],
 };

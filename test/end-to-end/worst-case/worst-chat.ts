@@ -54,7 +54,7 @@ export const person = (at: number): string => `user${at}x`;
 /** The limit `storedMessages`. */
 export const STORED_MESSAGES = 2_000_000;
 const PEOPLE = 20_000;
-/** The maximum that the default limits allow from rules version 6 on. */
+/** The maximum that the default limits allow. */
 export const GROUP_CONVERSATIONS = 10_000;
 const DIRECT_CONVERSATIONS = 3_000;
 export const ROOMS = 300;
@@ -161,7 +161,7 @@ class Builder {
     const result = this.chat.do(seat, withTicket(this.machine, seat, body));
     if (result.kind !== 'done' && result.kind !== 'sent')
       throw new Error(`${body.kind} by ${name}: ${JSON.stringify(result)}`);
-    return messageId(this.machine.conversations()!.last);
+    return messageId(this.machine.conversations().last);
   }
 
   say(name: string, to: string, text: string): MessageId {
@@ -202,7 +202,7 @@ class Builder {
         after: 2 * at,
         upTo: 2 * at + 1,
       }));
-      const after = this.machine.conversations()!.last;
+      const after = this.machine.conversations().last;
       const active = times(PEOPLE - FIRST_BLOCKED, (at) => ({
         blocked: this.#account(person(FIRST_BLOCKED + at)),
         after,
