@@ -4,8 +4,12 @@
  * applies only once. The tests share one cluster.
  */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { FLOOR } from '../../src/chat/version-table.ts';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -90,5 +94,35 @@ describe('a cluster without a majority', () => {
       code: 0,
       signal: null,
     });
+  });
+});
+
+describe('a node that restarts alone, and has applied nothing', () => {
+  beforeAll(async () => {
+    await cluster.killAll();
+    cluster.start('n1');
+    const { versions } = await until('n1 responds', () => cluster.status('n1'));
+    expect(versions.behaviour).toBeLessThan(FLOOR);
+  });
+
+  it('refuses commands of users and operators, and does not present its empty chat', async () => {
+    const plain = await cluster.connect('n1');
+    for (const command of ['1|late', '2', '0|ann123'])
+      expect(await plain.ask(command)).toMatch(/^The service is unavailable, nothing was done/);
+
+    const read = await conclave.exits(2, cluster, 'users', 'list');
+    const change = await conclave.exits(1, cluster, 'settings', 'openAccounts=nowhere');
+    for (const { stderr } of [read, change]) expect(stderr).toContain('the node is still starting');
+  });
+
+  it('reports its settings to doctor', async () => {
+    await conclave.report(cluster, 'doctor', '--bundle');
+    const bundle = readFileSync(join(cluster.folder, 'conclave-bundle.txt'), 'utf8');
+    expect(bundle).toMatch(/n1: settings[^]*"commandTimeoutMs": 500/);
+  });
+
+  it('accepts the link that conclave replay prints', async () => {
+    const [link = ''] = /http\S+/.exec(await conclave(cluster, 'replay', '--link')) ?? [];
+    expect((await fetch(link, { redirect: 'manual' })).status).toBe(303);
   });
 });

@@ -8,7 +8,10 @@ import type { FastifyInstance } from 'fastify';
 import type { AdminSource } from './admin/admin-source.ts';
 import { CATCH_UP_TIMEOUT_MS } from './timeouts.ts';
 
-/** The routes that work under any rules. They examine or repair a node that cannot finish starting. */
+/**
+ * The routes that work under any rules. They examine or repair a node that cannot finish starting. An entry
+ * without a method stands for all methods.
+ */
 export const ROUTES_BELOW_FLOOR: ReadonlySet<string> = new Set([
   // Monitoring.
   '/status',
@@ -19,7 +22,9 @@ export const ROUTES_BELOW_FLOOR: ReadonlySet<string> = new Set([
   '/events',
   '/log',
   '/recording',
+  '/replay',
   '/replay/links',
+  'GET /settings',
 
   // Raft.
   '/members',
@@ -44,9 +49,11 @@ export function addFloorGate(
   app: FastifyInstance,
   source: Pick<AdminSource, 'isBelowFloor' | 'isCurrentWithin'>,
 ): void {
-  app.addHook('preHandler', ({ is404, routeOptions }, reply, next) => {
+  app.addHook('preHandler', ({ is404, method, routeOptions }, reply, next) => {
     if (source.isBelowFloor?.() !== true) return next();
-    if (is404 || ROUTES_BELOW_FLOOR.has(routeOptions.url ?? '')) return next();
+
+    const { url = '' } = routeOptions;
+    if (is404 || ROUTES_BELOW_FLOOR.has(url) || ROUTES_BELOW_FLOOR.has(`${method} ${url}`)) return next();
 
     // A linearizable read succeeds only from the floor on. Operators' commands retry the code `no-leader`.
     const code = routeOptions.config.admits === 'anyone' ? 'unavailable' : 'no-leader';
