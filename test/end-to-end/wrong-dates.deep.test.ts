@@ -51,7 +51,7 @@ async function chatWithTimers(nodes: number) {
     await cluster.untilReady();
   }
 
-  /** Stops all nodes, and removes their notes of the settled date, which releases before 1.2.0 did not keep. */
+  /** Stops all nodes, and removes their notes of the settled date, which 1.1.0 did not keep. */
   async function stopWithoutDateNotes(): Promise<void> {
     await cluster.killAll();
     for (const id of cluster.ids)
