@@ -1,5 +1,6 @@
 /* Finds out whether a data folder's cluster is below some version, without changing or replaying the folder. */
 
+import { statSync } from 'node:fs';
 import type { DiskReader } from '../../disk/disk.ts';
 import type { Entry } from '../core/entry.ts';
 import { SnapshotHeadReader } from '../driver/snapshot-state.ts';
@@ -59,8 +60,7 @@ function intactIdentityOf(disk: DiskReader): Identity | null {
 
 /** Resolves with the version of a snapshot's rules, or with null if its beginning is damaged. */
 async function versionOfSnapshot(disk: DiskReader, name: string): Promise<number | null> {
-  // The file's size matters only at its end.
-  const reader = new PieceReader(disk, name, Infinity, () => undefined);
+  const reader = new PieceReader(disk, name, statSync(disk.pathOf(name)).size, () => undefined);
   const first = await new Promise<Uint8Array | undefined>((resolve) => {
     reader.next((_error, pieces) => resolve(pieces?.[0]));
   });
