@@ -1,14 +1,19 @@
 /*
  * The table of all versions of the "rules", the code that decides commands (`versions.ts`). A cluster uses
- * one version at a time, and `conclave upgrade` raises it. Nodes and the chat page both read this table, and
- * ask for a feature by name: `rules >= VERSION_WITH.pins`.
+ * one version at a time. A node replays every version, but serves none below `FLOOR`. The leader raises a
+ * cluster to the floor by itself, and `conclave upgrade` raises it further.
+ *
+ * Code asks for a feature by name. Replay can name any: `state.rules >= VERSION_WITH.pins`. Live code, such as
+ * a view or the page, can name only one above the floor: `hasFeature(version, feature)`.
  *
  * To add a version:
  * 1. Append a row with `isReleased: false` and the next snapshot format. If such a row exists, add your
- *    feature to it instead. A released version is supported for ever, so features share one.
+ *    feature to it instead. A released version is replayed for ever, so features share one.
  *    Add a new version to `upgradeTo` in `test/simulation/oracle/reference-chat.ts` too.
- * 2. Make every change in behavior depend on a feature of that row. `commands/rooms/topic.ts` has the steps.
- * 3. Test it with `chatWithNextRules()`. Nodes refuse the row's features, and omit them from the help. To try
+ * 2. Set `FLOOR` to the newest released version. A release that adds version N has the floor N − 1, and other
+ *    releases keep theirs. The compiler then lists the checks in live code to delete.
+ * 3. Make every change in behavior depend on a feature of the row. `commands/rooms/topic.ts` has the steps.
+ * 4. Test it with `chatWithNextRules()`. Nodes refuse the row's features, and omit them from the help. To try
  *    them, start a new cluster from `test/support/trial-copy.sh`, whose data may become unreadable later.
  *
  * To release it:
@@ -16,8 +21,8 @@
  * 2. Add it to `RELEASED` in `test/chat/version-table.test.ts`, and pin a snapshot of its records, as
  *    `test/chat/snapshot/golden-version-8.test.ts` does. Move its tests to `new Chat()`.
  * 3. Do what the recipe of each new command and query asks for "at its release", and run `npm run reference`.
- * 4. Describe it under "What came with which version" in docs/reference/protocol.md, and in
- *    docs/guides/upgrading.md. Put its reasons in docs/design.md. Then follow "Releasing" in CONTRIBUTING.md.
+ * 4. Describe it, and the floor, in docs/guides/upgrading.md. Put its reasons in docs/design.md. Then follow
+ *    "Releasing" in CONTRIBUTING.md.
  */
 
 interface Row {

@@ -7,7 +7,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import { NEWEST, VERSIONS, VERSION_WITH } from '../../src/chat/version-table.ts';
+import { FLOOR, NEWEST, VERSIONS, VERSION_WITH } from '../../src/chat/version-table.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, n1 } from './harness.ts';
 
@@ -41,6 +41,11 @@ describe('the table of versions', () => {
     expect(VERSIONS.map((it) => it.version)).toEqual(VERSIONS.map((_, i) => i + 1));
     expect(VERSIONS.slice(0, -1).filter((it) => !it.isReleased)).toEqual([]);
     expect(NEWEST).toBe(RELEASED.length);
+  });
+
+  it('has its floor at a released version, and at most one version above it', () => {
+    expect(FLOOR).toBeLessThanOrEqual(NEWEST);
+    expect(NEXT).toBeLessThanOrEqual(FLOOR + 1);
   });
 
   it('lists each feature in one version only', () => {
