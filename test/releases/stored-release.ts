@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
-import { THIS_RELEASE } from '../../src/node/release.ts';
 import { unpackFolder } from './folder-archive.ts';
 import type { Contents } from './release-contents.ts';
 
@@ -27,8 +26,8 @@ export const RELEASES = [
   '1.2.0',
 ] as const;
 
-/** The release from which users upgrade to the current one, which may not be recorded yet. */
-export const PREVIOUS_RELEASE = RELEASES.findLast((version) => version !== THIS_RELEASE.version)!;
+/** The release from which users upgrade one node at a time. */
+export const PREVIOUS_RELEASE = '1.2.0';
 
 /** The entry point of a release, relative to the folder that it was unpacked into. */
 export const PROGRAM = 'bin/conclave.js';

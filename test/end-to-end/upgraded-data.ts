@@ -1,32 +1,10 @@
-/*
- * Starts a stored release (test/releases) on its own stored data, and upgrades it to the current version
- * under load.
- *
- * The previous release also goes back once, and its terminal client stays connected throughout. The tests of
- * a release run in order, on one cluster.
- */
+/* What the data of a stored release must hold, and allow, once the current release serves it. */
 
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
-import type { PushedMessage } from '../../src/client/server-line.ts';
-import { requestHttp } from '../../src/cli/api/query-node.ts';
-import { formatAddress } from '../../src/config/address.ts';
-import { THIS_RELEASE } from '../../src/node/release.ts';
-import { Command } from '../support/command.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { conclave } from '../support/conclave.ts';
-import { MachineClocks } from '../support/machine-clocks.ts';
-import { RealCluster } from '../support/real-cluster.ts';
-import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
-import {
-  NumberedSender,
-  PlainSender,
-  startUnderLoad,
-  untilNextAcknowledged,
-  whilePaused,
-} from '../support/senders.ts';
+import type { MachineClocks } from '../support/machine-clocks.ts';
+import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { Dialogue } from '../releases/dialogue.ts';
 import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { openCopy } from '../releases/opened-state.ts';
@@ -36,163 +14,42 @@ import { PASSWORD } from '../releases/recording/version-7.ts';
 import { loginWithCode } from '../releases/recording/version-11.ts';
 import { moveFactor } from '../releases/recording/version-12.ts';
 import { linesOf, stateOf } from '../releases/snapshot-contents.ts';
-import { PREVIOUS_RELEASE, contentsOf, unpackData, unpackProgram } from '../releases/stored-release.ts';
+import { contentsOf } from '../releases/stored-release.ts';
 import { WebhookClient } from '../releases/webhook-client.ts';
 import { SETTLING_MS } from '../../src/chat/lasting-offset.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
 import { webhookShareOf } from '../../src/chat/state/shares.ts';
-import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
-
-const LISTENER = 'listener';
-/** The user of the old release's terminal client. */
-const VETERAN = 'veteran';
-/**
- * A module that is preloaded into the nodes. It redirects the peer addresses in the stored data to this
- * test's ports.
- */
-const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
+import { NEWEST } from '../../src/chat/version-table.ts';
+import { siteOf, type StoredCluster } from './stored-cluster.ts';
 
 /** The name and code of the webhook in #hall, in the data of releases that have webhooks. */
 const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
 
-/** Declares the tests of the upgrade from one release. */
-export function testUpgradeFrom(version: string): void {
-  const contents = contentsOf(version);
-  const received: PushedMessage[] = [];
+export async function takeSnapshot(cluster: RealCluster, id: string): Promise<void> {
+  const response = await fetch(`${siteOf(cluster, id)}/snapshot`, { method: 'POST' });
+  expect(response.status, await response.text()).toBe(200);
+}
+
+/** Declares tests that run in order, once all three nodes run the current release with the cluster's `clocks`. */
+export function testUpgradedData(version: string, stored: () => StoredCluster): void {
   // `contents` describes the stored data, with the commands that were asked of the old release and its
   // replies.
+  const contents = contentsOf(version);
   const hasWebhook = contents.talk?.asked.some(({ command }) => command === 'hooks|#hall') === true;
   const hasAdministrators = contents.version7 !== undefined;
   const hasRooms = contents.talk !== undefined;
   const hasVersion8 = contents.version8 !== undefined;
   const hasVersion9 = contents.version9 !== undefined;
   const hasVersion11 = contents.version11 !== undefined;
-  const hasVersion12 = contents.version12 !== undefined;
-  const isPrevious = version === PREVIOUS_RELEASE;
-  /** The chat in the stored data, before any node has run on it. */
   let storedChat: ChatState;
   let cluster: RealCluster;
   let clocks: MachineClocks;
-  let oldProgram: string;
-  let oldTerminal: Command | undefined;
-  let listener: CommandClient;
-  let numberedSender: NumberedSender;
-  let plainSender: PlainSender;
 
-  beforeAll(async () => {
-    cluster = await RealCluster.prepare();
-    clocks = new MachineClocks(cluster.folder);
-    unpackData(version, cluster.folder);
-    storedChat = stateOf(piecesOf((await openCopy(cluster.dataDir('n1'), 'n1', cluster.ids)).machine));
-
-    oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
-    const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
-    vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
-    vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
-    for (const id of cluster.ids) cluster.start(id, oldProgram);
-    await cluster.untilReady();
-    listener = createCommandClient({
-      nodes: cluster.clientNodes('n2'),
-      onMessage: (message) => received.push(message),
-    });
-    await listener.send(`1|${LISTENER}`);
-
-    if (isPrevious) {
-      const nodes = cluster.ids.map((id) => formatAddress(cluster.node(id).client));
-      oldTerminal = new Command(['chat', '--nodes', nodes.join()], cluster.folder, oldProgram);
-      oldTerminal.type(`/create ${VETERAN}`);
-      await oldTerminal.untilPrinted(new RegExp(`${VETERAN}123`));
-    }
-
-    const recipients = isPrevious ? [LISTENER, VETERAN] : [LISTENER];
-    numberedSender = new NumberedSender('program-1', recipients, cluster, 'n1');
-    plainSender = new PlainSender('person-3', recipients, cluster, 'n3');
-    await numberedSender.createAccount();
-    await plainSender.createAccount();
+  beforeAll(() => {
+    ({ storedChat, cluster, clocks } = stored());
   });
-
-  afterAll(async () => {
-    vi.unstubAllEnvs();
-    oldTerminal?.kill();
-    for (const sender of [numberedSender, plainSender]) sender?.stop();
-    await Promise.all([listener?.close(0), numberedSender?.close(0)]);
-    await cluster?.remove();
-  });
-
-  /** Stops a node cleanly, and restarts it with this program. It leaves and rejoins under load. */
-  async function restart(id: string, program: string): Promise<void> {
-    expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-    await untilNextAcknowledged([numberedSender, plainSender]);
-    await startUnderLoad([numberedSender, plainSender], cluster, id, program);
-    await cluster.untilNodeReady(id);
-    await untilNextAcknowledged([numberedSender, plainSender]);
-  }
-
-  /**
-   * Makes a node the leader. The request goes to the leader's configured address, because the addresses in
-   * the stored log are out of date.
-   */
-  async function transferLeadership(to: string): Promise<void> {
-    await until(`${to} leads`, async () => {
-      const leader = (await cluster.status(to))?.leader;
-      if (leader === to) return true;
-      if (leader !== null && leader !== undefined)
-        await requestHttp(formatAddress(cluster.node(leader).http), '/transfer', {
-          method: 'POST',
-          body: { to },
-          timeoutMs: 10_000,
-        }).catch(() => undefined);
-      return false;
-    });
-    await untilNextAcknowledged([numberedSender, plainSender]);
-  }
-
-  /** Checks that the cluster knows a newer command only if the old release's rules have it. */
-  async function expectOldCommands(): Promise<void> {
-    const client = await cluster.connect('n1');
-    const supportsPasswordChange =
-      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH.people;
-    expect(await client.ask('password|old|new')).toContain(
-      supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
-    );
-    expect(await client.ask('administration')).toContain(
-      hasAdministrators ? 'Please create or login your account first' : '"administration" is no command',
-    );
-    expect(await client.ask('add|#hall|wayne')).toContain(
-      hasVersion8 ? 'Please create or login your account first' : '"add" is no command',
-    );
-    expect(await client.ask('later')).toContain(
-      hasVersion11 ? 'Please create or login your account first' : '"later" is no command',
-    );
-    expect(await client.ask('sign-ins')).toContain(
-      hasVersion12 ? 'Please create or login your account first' : '"sign-ins" is no command',
-    );
-    expect((await cluster.status('n1'))?.whenFull ?? null).toBe(hasVersion9 ? 'refuse' : null);
-  }
-
-  /**
-   * Runs `conclave upgrade` until the cluster writes the newest format. It retries because the leader may
-   * change. Both senders send before and after the switch, and the load continues during the command.
-   */
-  async function activateNewestVersion(): Promise<void> {
-    const senders = [numberedSender, plainSender];
-    const acknowledged = (): number => senders.flatMap(({ outcomes }) => outcomes.acknowledged).length;
-    for (const sender of senders) await untilNextAcknowledged([sender]);
-
-    const acknowledgedBefore = acknowledged();
-    const successText = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
-    await until(successText, async () => {
-      const { stdout } = await conclave.attempt(cluster, 'upgrade');
-      return stdout.startsWith(successText);
-    });
-    expect(acknowledged()).toBeGreaterThan(acknowledgedBefore);
-
-    await cluster.untilNewestRules();
-    for (const sender of senders) await untilNextAcknowledged([sender]);
-  }
 
   const storedIdOf = (text: string) => linesOf(storedChat).find((it) => it.text === text)?.id;
-  const siteOf = (id: string): string => `http://${formatAddress(cluster.node(id).http)}`;
 
   /** Logs in to a stored account that has no password. */
   async function logIn(name: string, node: string): Promise<Dialogue> {
@@ -201,68 +58,13 @@ export function testUpgradeFrom(version: string): void {
     return user;
   }
 
-  async function takeSnapshot(id: string): Promise<void> {
-    const response = await fetch(`${siteOf(id)}/snapshot`, { method: 'POST' });
-    expect(response.status, await response.text()).toBe(200);
-  }
-
   /** Makes a node take a snapshot, and stops it. Resolves with the chat in that snapshot. */
   async function stopAfterSnapshot(id: string): Promise<ChatState> {
     await cluster.hashesAtOneIndex();
-    await takeSnapshot(id);
+    await takeSnapshot(cluster, id);
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     return stateOf((await openCopy(cluster.dataDir(id), id, cluster.ids)).snapshot);
   }
-
-  it('loses and duplicates no message during a rolling upgrade under load', async () => {
-    const senders = [numberedSender, plainSender];
-    const running = senders.map((sender) => sender.run());
-    // n1 is upgraded while old nodes lead. It then leads the old nodes while they are upgraded.
-    await restart('n1', clocks.program);
-    await transferLeadership('n1');
-    await restart('n2', clocks.program);
-    await restart('n3', clocks.program);
-
-    // The old release reads what the current one has written: a snapshot on n2, and the log on all nodes.
-    if (isPrevious) {
-      await takeSnapshot('n2');
-      for (const program of [oldProgram, clocks.program])
-        for (const id of cluster.ids) await restart(id, program);
-    }
-
-    // Until `conclave upgrade` is run, the cluster keeps the old release's rules. These requests change
-    // nothing, so they need no load.
-    await whilePaused(senders, expectOldCommands);
-
-    await activateNewestVersion();
-    for (const sender of senders) sender.stop();
-    await Promise.all(running);
-
-    // A final message marks the end. Texts must end in a rising sequence number, hence the large one.
-    const last = { to: LISTENER, text: 'program-1 1000000' };
-    await numberedSender.send(last);
-    await until('everything has been read', () => received.some(({ text }) => text === last.text));
-    expect(checkDelivery(senders, LISTENER, received)).toEqual(NO_PROBLEMS);
-    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
-  });
-
-  if (isPrevious)
-    it("shows each message once in the old release's terminal client, which can still send", async () => {
-      const terminal = oldTerminal!;
-      await numberedSender.send({ to: VETERAN, text: 'program-1 1000001' });
-      await terminal.untilPrinted(/program-1 1000001\n/);
-
-      // The first line is about the new account. Every other one must be a message, as in `ann: hello`.
-      const shown = terminal.stdout.trimEnd().split('\n').slice(1);
-      const messages = shown.map((line) => {
-        const [from = '', text = line] = line.split(': ');
-        return { from, text };
-      });
-      expect(checkDelivery([numberedSender, plainSender], VETERAN, messages)).toEqual(NO_PROBLEMS);
-
-      terminal.type(`3|${LISTENER}|still here`);
-      await until('the message arrives', () => received.some(({ text }) => text === 'still here'));
-    });
 
   it('keeps all stored data', async () => {
     await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
@@ -282,7 +84,7 @@ export function testUpgradeFrom(version: string): void {
       // Each of the scenario's two rounds has two files of each kind.
       expect(paths.size).toBe(8);
       for (const path of paths) {
-        const response = await fetch(`${siteOf('n2')}${path}`);
+        const response = await fetch(`${siteOf(cluster, 'n2')}${path}`);
         expect(Buffer.from(await response.arrayBuffer()), path).toEqual(GIF);
       }
     });
@@ -330,7 +132,7 @@ export function testUpgradeFrom(version: string): void {
 
       for (const channel of ['#kitchen', '#hall']) {
         const text = `boiling in ${channel}`;
-        const reply = await fetch(`${siteOf('n2')}/hooks/${HOOK_CODE}`, {
+        const reply = await fetch(`${siteOf(cluster, 'n2')}/hooks/${HOOK_CODE}`, {
           method: 'POST',
           headers: { 'content-type': 'application/json' },
           body: JSON.stringify({ channel, text }),
@@ -378,7 +180,7 @@ export function testUpgradeFrom(version: string): void {
 
   if (hasWebhook)
     it('lets a stored webhook edit a new post, and post a file', async () => {
-      const webhook = new WebhookClient(siteOf('n2'), HOOK_CODE);
+      const webhook = new WebhookClient(siteOf(cluster, 'n2'), HOOK_CODE);
       await webhook.edit(await webhook.post('#hall', 'heating'), 'whistling');
       await webhook.postFile('#hall', 'steam.gif');
 
