@@ -1,6 +1,7 @@
 import { EXPIRED_FLOOR, type Client } from '../../src/chat/state/records.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, messageId, type AccountIndex, type ClientKey } from '../../src/chat/ids.ts';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { create, login, logout, type Chat, type TestConnection } from './harness.ts';
 import type { RawStep, Step, Submission } from './random-log.ts';
 import { blocking } from './views/blocking-views.ts';
@@ -178,9 +179,9 @@ export class StepFitter {
   #withTicket(connection: TestConnection, body: CommandBody): CommandBody {
     if (body.kind !== 'file' && body.kind !== 'answer') return body;
     const account = this.#chat.view(connection)?.account?.index;
-    const clusterMs = this.#chat.machine.files().ticketClusterMs;
-    if (account === undefined || clusterMs === undefined) return body;
-    return { ticket: { account, clusterMs }, ...body };
+    const { machine } = this.#chat;
+    if (account === undefined || machine.rulesVersion < VERSION_WITH.spentUploads) return body;
+    return { ticket: { account, clusterMs: machine.files().ticketClusterMs }, ...body };
   }
 
   /** Fills in the account's current credential, but keeps the drawn `passwordMatches`. */

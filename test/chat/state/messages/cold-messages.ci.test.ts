@@ -276,7 +276,7 @@ describe('messages in the history file', () => {
     // After a failed read, a node marks its machine as unusable with `poison`.
     machine.poison(room.history.failures[0]!);
     for (const read of [
-      () => machine.conversations(),
+      () => machine.conversations().last,
       () => machine.stateHash(),
       () => machine.takeSnapshot(),
     ])
