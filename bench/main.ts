@@ -6,10 +6,6 @@ import { APPLY_KINDS } from './apply/apply-script.ts';
 import { runApply, type ApplyResult } from './apply/run-apply.ts';
 import { failoverReport } from './failover/failover-report.ts';
 import { FAULTS, runFailover, type Fault, type FailoverResult } from './failover/run-failover.ts';
-import { filesReport } from './files/files-report.ts';
-import { runFiles } from './files/run-files.ts';
-import { growReport } from './grow/grow-report.ts';
-import { runGrow } from './grow/run-grow.ts';
 import { historyReport, runHistory, type HistoryResult } from './history/run-history.ts';
 import { idleReport, runIdle, type IdleOptions } from './idle/run-idle.ts';
 import { parseCount, parseCounts, parseKinds, parseLevels } from './levels.ts';
@@ -25,14 +21,10 @@ import { addPageCommand } from './page/command.ts';
 import { pausesReport } from './pauses/pauses-report.ts';
 import { runPauses } from './pauses/run-pauses.ts';
 import { addPeersCommand } from './peers/command.ts';
-import { addReleaseCommands } from './releases/commands.ts';
+import { addMemoryCommand } from './releases/command.ts';
 import { THIS_CLONE, releaseIn } from './releases/release.ts';
 import { loadPicture } from './report/load-picture.ts';
 import { loadReport } from './report/load-report.ts';
-import { restartReport } from './restart/restart-report.ts';
-import { runRestart } from './restart/run-restart.ts';
-import { returnReport } from './return/return-report.ts';
-import { runReturn } from './return/run-return.ts';
 import { roomsReport } from './rooms/rooms-report.ts';
 import { runRooms, type RoomsOptions } from './rooms/run-rooms.ts';
 import { ClusterSystem } from './system/cluster-system.ts';
@@ -61,13 +53,6 @@ interface FailoverFlags {
   readonly json?: string;
 }
 
-interface GrowFlags {
-  readonly messages: number;
-  readonly accounts: number;
-  readonly connections: number;
-  readonly json?: string;
-}
-
 interface ApplyFlags {
   readonly runs: number;
   readonly json?: string;
@@ -75,19 +60,6 @@ interface ApplyFlags {
 
 interface PausesFlags {
   readonly messages: number;
-  readonly json?: string;
-}
-
-interface RestartFlags {
-  readonly mib: number;
-  readonly textLength: number;
-  readonly starts: number;
-  readonly json?: string;
-}
-
-interface ReturnFlags {
-  readonly people: number;
-  readonly trials: number;
   readonly json?: string;
 }
 
@@ -179,17 +151,6 @@ export async function main(argv: readonly string[]): Promise<void> {
       printResult(failoverReport(results, circumstances()), results, json);
     });
   program
-    .command('grow')
-    .description('whether it stays as fast as it grows: messages, accounts, connections, data, nodes')
-    .option('--messages <n>', 'stored before the second measurement', parseCount, 1_000_000)
-    .option('--accounts <n>', 'likewise', parseCount, 100_000)
-    .option('--connections <n>', 'open and idle besides, by turns with none', parseCount, 10_000)
-    .option('--json <file>', 'all figures, for machines')
-    .action(async ({ messages, accounts, connections, json }: GrowFlags) => {
-      const result = await runGrow({ messages, accounts, connections, say });
-      printResult(growReport(result, circumstances()), result, json);
-    });
-  program
     .command('apply')
     .description('what it costs a replica to apply a message, without network and log')
     .option('--runs <n>', 'of 25,600 messages each', parseCount, 30)
@@ -230,38 +191,6 @@ export async function main(argv: readonly string[]): Promise<void> {
       const { runWorstCase } = await import('./worst-case/run-worst-case.ts');
       const steps = await runWorstCase(say);
       printResult(worstCaseReport(steps, rows, circumstances()), steps, json);
-    });
-  program
-    .command('restart')
-    .description('how long a node takes to start on a folder with much data')
-    .option('--mib <n>', 'in the folder, at least', parseCount, 1_024)
-    .option('--text-length <n>', 'characters of each message', parseCount, 1_000)
-    .option('--starts <n>', 'of the same node', parseCount, 5)
-    .option('--json <file>', 'all figures, for machines')
-    .action(async ({ mib, textLength, starts, json }: RestartFlags) => {
-      const result = await runRestart({ mib, textLength, starts, say });
-      printResult(restartReport(result, circumstances()), result, json);
-    });
-  program
-    .command('return')
-    .description('how soon the IRC clients of a node that is killed are back on the others')
-    .option('--people <n>', 'each with a password, half of them with one for their program', parseCount, 50)
-    .option('--trials <n>', 'with new people each', parseCount, 3)
-    .option('--json <file>', 'all figures, for machines')
-    .action(async ({ people, trials, json }: ReturnFlags) => {
-      const results = await runReturn({ people, trials, say });
-      printResult(returnReport(results, people, circumstances()), results, json);
-    });
-  program
-    .command('files')
-    .description('whether messages wait for large files: quiet moments by turns with an upload')
-    .option('--levels <list>', 'in flight, or in flight/connections', parseLevels, parseLevels('16,256'))
-    .option('--rounds <n>', 'of both, at each level', parseCount, 60)
-    .option('--run-ms <n>', 'measured each time', parseCount, 750)
-    .option('--json <file>', 'all figures, for machines')
-    .action(async ({ levels, rounds, runMs, json }: TurnsFlags) => {
-      const result = await runFiles({ levels, rounds, runMs, say });
-      printResult(filesReport(result, circumstances()), result, json);
     });
   program
     .command('rooms')
@@ -385,7 +314,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   addPeersCommand(program, say, printResult);
   addTeamCommand(program, say, printResult);
   addPageCommand(program, say, printResult);
-  addReleaseCommands(program, say);
+  addMemoryCommand(program, say);
   await program.parseAsync([...argv]);
 }
 

@@ -81,13 +81,13 @@ export async function makeChat(
     if (made === 0 || random.below(REPLY) > 0)
       return command({ kind: 'send', to: `#room${random.below(ROOMS)}`, text, wallTimeMs: 0 }, sender);
 
-    const message = messageId((machine.conversations()?.last ?? 0) - random.below(BATCH));
+    const message = messageId(machine.conversations().last - random.below(BATCH));
     return command({ kind: 'reply', message, text }, sender);
   };
   for (let made = 0; made < lines; made += BATCH) {
     const count = Math.min(BATCH, lines - made);
     apply(Array.from({ length: count }, () => someLine(made)));
-    const last = machine.conversations()?.last ?? 0;
+    const { last } = machine.conversations();
     const react = (_: unknown, at: number): Uint8Array =>
       command({ kind: 'react', message: messageId(last - at * REACTED), emoji: '👍' });
     apply(Array.from({ length: count / REACTED }, react));

@@ -17,7 +17,7 @@ export function loginsReport(
       figure(Math.max(0, ...messageMs)),
       figure(Math.max(0, ...own.map(({ mostWorkedMs }) => mostWorkedMs))),
       figure(Math.max(0, ...own.map(({ longest }) => longest?.pauseMs ?? 0))),
-      nodes.map(({ hashes }) => (Number.isNaN(hashes) ? '?' : hashes)).join(', '),
+      nodes.map(({ hashes }) => hashes).join(', '),
       nodes.map(({ processorMs }) => figure(processorMs / 1_000)).join(', '),
     ];
   });

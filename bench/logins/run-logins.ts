@@ -32,7 +32,6 @@ export interface LoginsStage {
 /** What one node did during a stage. */
 export interface NodeWork {
   readonly processorMs: number;
-  /** NaN for a release that does not count them. */
   readonly hashes: number;
 }
 
@@ -134,7 +133,7 @@ function workOf({ config, pids }: ClusterSystem): Promise<readonly NodeWork[]> {
     const counts = [...metrics.matchAll(/^conclave_password_hashes_total\S* (\d+)$/gm)];
     return {
       processorMs: processorTimeUs(pids[at] ?? 0) / 1_000,
-      hashes: counts.reduce((sum, [, count]) => sum + Number(count), counts.length === 0 ? NaN : 0),
+      hashes: counts.reduce((sum, [, count]) => sum + Number(count), 0),
     };
   };
   return Promise.all(config.nodes.map(ofNode));

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { measure, type Duration, type Level } from '../measure.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { pickFollower, kill } from '../system/restart-follower.ts';
+import { pickFollower, kill } from '../system/followers.ts';
 import { LOAD_KINDS, type LoadSource } from '../system/system.ts';
 import { PauseNotes } from './pause-notes.ts';
 import { PauseWatch, type PauseRow } from './pause-watch.ts';

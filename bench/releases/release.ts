@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { THIS_RELEASE } from '../../src/node/release.ts';
@@ -41,9 +40,7 @@ export async function versionsOf(release: Release): Promise<SupportedVersions> {
  * because releases are tuned differently.
  */
 export async function flagsOf(program: string): Promise<readonly string[]> {
-  const cli = join(program, '../../src/cli');
-  // Releases up to 0.6.1 have no folder `node`.
-  const source = pathToFileURL(join(cli, existsSync(join(cli, 'node')) ? 'node' : '', 'node-flags.ts'));
+  const source = pathToFileURL(join(program, '../../src/cli/node/node-flags.ts'));
   return ((await import(source.href)) as { readonly NODE_FLAGS: readonly string[] }).NODE_FLAGS;
 }
 

@@ -68,7 +68,7 @@ async function measureNode({ name, program }: Release, { config, path }: BenchFo
   const steps = {
     'the start': () => cluster.untilReady(signal),
     'its background work': () => untilPrepared(node, signal),
-    'the first Activity': () => loadActivity(node, signal),
+    'the first Activity': () => loadActivity(node),
     'a search': () => useFirstLine(node, (search) => search()),
     'a snapshot': () => takeSnapshot(node),
     'a backup': () => promisify(execFile)(process.execPath, [program, 'backup', backup], { cwd: path }),
@@ -87,22 +87,20 @@ async function measureNode({ name, program }: Release, { config, path }: BenchFo
   }
 }
 
-/** Waits until the node has prepared its searches and, from 0.8.0 on, built the index of Activity. */
+/** Waits until the node has prepared its searches and built the index of Activity. */
 async function untilPrepared(node: NodeConfig, signal: AbortSignal): Promise<void> {
   for (;;) {
     const history = (await statusOf(node))?.history;
-    if (history?.unpreparedBytes === 0 && (history.unindexedLines ?? 0) === 0) return;
+    if (history?.unpreparedBytes === 0 && history.unindexedLines === 0) return;
     await sleep(POLL_EVERY_MS, undefined, { signal });
   }
 }
 
-/** Before 0.8.0, this request builds the index. Its reply has no entries until that is done. */
-async function loadActivity(node: NodeConfig, signal: AbortSignal): Promise<void> {
+async function loadActivity(node: NodeConfig): Promise<void> {
   const { ask, close } = connectTo(node);
   try {
     await ask('0|ann123');
-    while (!(await ask('activity')).some((line) => line.includes('@ann')))
-      await sleep(POLL_EVERY_MS, undefined, { signal });
+    await ask('activity');
   } finally {
     close();
   }

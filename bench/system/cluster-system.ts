@@ -54,9 +54,8 @@ export class ClusterSystem implements System {
     signal,
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const releaseFlags = program === undefined ? NODE_FLAGS : await flagsOf(program);
-    // This release runs in the mode that it ships with. An older one would reject the key.
-    const limits = program === undefined ? { whenFull: 'refuse' } : {};
-    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs, limits);
+    // The nodes run in the mode that Conclave ships with.
+    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs, { whenFull: 'refuse' });
 
     const logLines: string[] = [];
     const onLine = (node: string, line: string): void =>

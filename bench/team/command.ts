@@ -31,7 +31,7 @@ export function addTeamCommand(
     .command('team')
     .description("what a team's open chat pages cost in a day, and how long their users wait")
     .option('--latency <ms>', 'of a round trip between a page and its node', parseCount)
-    .option('--release <folder>', 'a built clone of 0.8.0 or later, whose page and nodes run instead')
+    .option('--release <folder>', 'a built clone of another release, whose page and nodes run instead')
     .option('--pages <n>', 'each of another user, all in one room', parseCount, 50)
     .option('--viewers <n>', 'of the pages show the room in its second phase', parseCount, 10)
     .option('--idle-ms <n>', 'counted while nobody writes', parseCount, 30_000)
