@@ -224,29 +224,17 @@ describe.runIf(skipReason === null)(
       await until('the timer has made a backup', async () => (await count()) > before);
     });
 
-    it('an upgrade offers nightly backups once, and leaves them off', async () => {
+    it('a switch from npm offers nightly backups, and leaves them off', async () => {
       // Runs the package's script as dpkg does. The policy keeps it from restarting the node.
       const upgradeFrom = (version: string): Promise<string> =>
         m3.run(`/var/lib/dpkg/info/conclave.postinst configure ${version}`);
       await m3.run(`systemctl disable --now conclave-backup.timer
         printf '#!/bin/sh\nexit 101\n' > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d`);
 
-      expect(await upgradeFrom('0.7.1+node24.1.0')).toContain('systemctl enable --now conclave-backup.timer');
-      expect(await upgradeFrom('0.8.0+node24.1.0')).toBe('');
+      expect(await upgradeFrom('')).toContain('systemctl enable --now conclave-backup.timer');
+      expect(await upgradeFrom('1.2.0+node24.1.0')).toBe('');
       expect(await timerState(m3)).toBe('disabled inactive');
       await m3.run('rm /usr/sbin/policy-rc.d');
-    });
-
-    it('an upgrade starts an enabled timer that going back to 0.7.1 has stopped', async () => {
-      // This policy forbids only the node's restart.
-      await m3.run(`systemctl enable conclave-backup.timer
-        printf '#!/bin/sh\ncase $1 in conclave@*) exit 101; esac\n' > /usr/sbin/policy-rc.d
-        chmod +x /usr/sbin/policy-rc.d
-        /var/lib/dpkg/info/conclave.postinst configure 0.7.1+node24.1.0
-        rm /usr/sbin/policy-rc.d`);
-
-      expect(await timerState(m3)).toBe('enabled active');
-      await m3.run('systemctl disable --now conclave-backup.timer');
     });
 
     it('systemctl restart returns only when the node votes again', async () => {
