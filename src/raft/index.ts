@@ -20,12 +20,15 @@ export type { WaitErrorCode } from './library/conditions.ts';
 export { ReplicaOptionsError, replicaSettings } from './library/replica-options.ts';
 export type { ReplicaMachine, ReplicaNetwork, ReplicaOptions } from './library/replica-options.ts';
 export type { ReplicaWarning } from './library/warnings.ts';
-export type { DiskAlarm, RaftFolderOptions } from './runtime/raft-folder.ts';
+export type { DiskAlarm, RaftFolder, RaftFolderOptions } from './runtime/raft-folder.ts';
 export type { AbortSignalLike } from '../base/arguments.ts';
-export { ClusterNode, openRaftFolder, Raft } from './released.ts';
-export type { ClusterNodeParts, Effect, RaftFolder, RaftOptions } from './released.ts';
+export { openRaftFolder } from './library/open-folder.ts';
+export { ClusterNode } from './driver/cluster-node.ts';
+export { Raft } from './core/raft.ts';
+export type { Effect } from './core/effect.ts';
+export type { RaftOptions } from './core/options.ts';
 export { Ticker, Turns } from './runtime/ticks-and-turns.ts';
-export type { RaftSettings } from './driver/cluster-node.ts';
+export type { ClusterNodeParts, RaftSettings } from './driver/cluster-node.ts';
 export type {
   AdminAnswer,
   AdminDone,
@@ -128,7 +131,7 @@ export type {
   SnapshotWriter,
   StoredSnapshot,
 } from './storage/stores.ts';
-export type { FolderOptions } from './storage/open-folder.ts';
+export type { FolderOptions, OpenedFolder } from './storage/open-folder.ts';
 export type { Mark } from './storage/segments.ts';
-export type { NodeSelf, OpenedFolder } from './released.ts';
+export type { NodeSelf } from './driver/bootstrap.ts';
 export type { OpenedLog } from './storage/log-writer.ts';

@@ -31,7 +31,7 @@ export interface Recordings {
  */
 const RecordingShape = z.object({
   format: z.literal(RECORDING_FORMAT),
-  release: z.string().optional(),
+  release: z.string(),
   server: z.string().regex(/^\P{C}+$/u),
   clockMs: z.number(),
   error: z.string().nullable(),
@@ -41,7 +41,7 @@ const RecordingShape = z.object({
       number: z.number(),
       start: z.string(),
       end: z.string(),
-      checksums: z.array(z.number()).optional(),
+      checksums: z.array(z.number()),
       tape: z.object({ numbers: z.array(z.number()), words: z.array(z.unknown()) }),
     }),
   ),
@@ -101,7 +101,6 @@ async function fetchRecording(
       maxBytes: MAX_BYTES,
     });
 
-    if (reply.status === 404) return 'its release does not record';
     if (reply.status === 200) {
       const json = reply.exactJson();
       return json === null ? 'it is not a member' : parseRecording(json);

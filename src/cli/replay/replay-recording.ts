@@ -61,11 +61,11 @@ export interface Divergence {
 export interface ReplayedRecording {
   readonly node: NodeId;
   readonly server: NodeId;
-  readonly release: string | undefined;
+  readonly release: string;
   /**
    * - `verified`: every checksum and state matches, whatever the release.
    * - `mismatch`: the node differs from the core of its own release.
-   * - `unverified`: there are no checksums, or the node differs from the core of another release.
+   * - `unverified`: the node differs from the core of another release.
    */
   readonly verdict: 'verified' | 'mismatch' | 'unverified';
   /** The steps that the node is not known to have taken differently. They end at a `mismatch`. */
@@ -79,9 +79,8 @@ export interface ReplayedRecording {
 export function replayRecording(recording: Recording): ReplayedRecording {
   const { server, release, segments, error, isErrorOutsideCore = false } = recording;
   const node = nodeOf(server);
-  const hasChecksums = release !== undefined && segments.every(({ checksums }) => checksums !== undefined);
   // `CORE_RELEASE` is the release of the core that runs here. Another release may rightly behave differently.
-  const mustMatch = hasChecksums && release === CORE_RELEASE;
+  const mustMatch = release === CORE_RELEASE;
 
   const stretches: Stretch[] = [];
   const divergences: Divergence[] = [];
@@ -112,9 +111,8 @@ export function replayRecording(recording: Recording): ReplayedRecording {
     if (mustMatch) break;
   }
 
-  let verdict: ReplayedRecording['verdict'] = 'unverified';
-  if (hasChecksums && divergences.length === 0) verdict = 'verified';
-  else if (mustMatch) verdict = 'mismatch';
+  let verdict: ReplayedRecording['verdict'] = 'verified';
+  if (divergences.length > 0) verdict = mustMatch ? 'mismatch' : 'unverified';
 
   const failure = error === null ? null : { error, step: player?.fatalStep ?? null };
   const reproduced = stretches.filter(({ steps }) => steps.length > 0);
@@ -160,17 +158,16 @@ class Player {
     const tape = new TapeReader(recorded);
     const { steps, divergence } = this.#playTape(tape, checksums, lastError);
 
-    // The checksums prove that the node took the steps before the divergence. Without them, it may have
-    // differed unnoticed at any earlier step.
+    // The checksums prove that the node took the steps before the divergence.
     if (divergence !== null) {
-      if (checksums !== undefined) this.#keep(steps);
+      this.#keep(steps);
       return divergence;
     }
 
     // No single step has differed, so compare the states at the segment's end. A difference there may have
     // its cause in any step, so none is kept then.
     const why =
-      (checksums?.length ?? 0) > steps.length
+      checksums.length > steps.length
         ? 'it has checksums for more steps than its tape holds'
         : stateDifference(end, this.#core.copy());
     if (why !== null) return { atMs: this.#clockMs + tape.atMs, why, step: null };
@@ -202,8 +199,7 @@ class Player {
       const recordedError = tape.isAtEnd ? lastError : null;
       let why = errorDifference(recordedError, error);
       if (why === null && error === null) {
-        if (checksums !== undefined && checksums[steps.length] !== checksum.addStep(effects))
-          why = 'its effects have another checksum';
+        if (checksums[steps.length] !== checksum.addStep(effects)) why = 'its effects have another checksum';
         else if (tape.hasUnreadNumbers) why = 'it used more random numbers or sizes than the core';
       }
       if (why !== null)

@@ -90,7 +90,6 @@ async function printLinks(options: ClusterOptions): Promise<number> {
         timeoutMs: TIMEOUT_MS,
         credentials,
       });
-      if (reply.status === 404) return { why: 'its release does not serve the replay' };
       const { message } = reply.json() as { readonly message: string };
       return reply.status === 200 ? { link: message } : { why: message.replace(/\.$/, '') };
     } catch (error) {
@@ -184,14 +183,9 @@ function mismatchTexts({
 /** Returns one warning for all nodes that are unverified for the same reason. */
 function unverifiedTexts(replays: readonly ReplayedRecording[]): readonly string[] {
   const nodesByReason = new Map<string, readonly string[]>();
-  for (const { node, release, verdict, divergences } of replays) {
+  for (const { node, release, verdict } of replays) {
     if (verdict !== 'unverified') continue;
-    const leftOut = divergences.length === 0 ? '' : ' Steps that this core does not reproduce are left out.';
-    // A recording with checksums is unverified only if it is from another release, and diverges.
-    const isOtherCore = release !== undefined && release !== CORE_RELEASE && divergences.length > 0;
-    const reason = isOtherCore
-      ? `release ${release} differs from this command's core (${CORE_RELEASE}).${leftOut} Use the conclave command of ${release}.`
-      : `the recording has no checksums. The page shows what this command's core does with the inputs, and a node may have done something else.${leftOut}`;
+    const reason = `release ${release} differs from this command's core (${CORE_RELEASE}). Steps that this core does not reproduce are left out. Use the conclave command of ${release}.`;
     nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
   }
   return [...nodesByReason].map(

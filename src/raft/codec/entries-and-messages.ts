@@ -353,8 +353,8 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
 }
 
 /**
- * Writes a legacy status byte that releases 0.1 and 0.2 expect, where 1 means a trusted disk. It is always 1,
- * because a node with an untrusted disk has a new folder ID and is not a member.
+ * Writes a status byte that the format requires, where 1 means a trusted disk. It is always 1, because a node
+ * with an untrusted disk has a new folder ID and is not a member.
  */
 function writeLegacyStatus(writer: ByteWriter): ByteWriter {
   return writer.u8(1);

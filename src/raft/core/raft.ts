@@ -69,7 +69,8 @@ export class Raft {
   }
 
   /**
-   * Processes one input. Perform the returned effects in order. At most one of them is a `persist`. Throws
+   * Processes one input. Perform the returned effects in order. At most one of them is a `persist`. Report
+   * `persisted` only once the data is on disk. The first entry of every log names the members. Throws
    * `RaftInvariantError` if an invariant is violated, and the node must then stop.
    */
   step(input: Input): readonly Effect[] {

@@ -341,11 +341,6 @@ export class ApplyTurn<Result> {
   readonly #time: TurnTime;
   readonly #copies = new CommandCopies();
   #readsReady: ReadyRead[] = [];
-  /**
-   * The entry that the last turn applied only in part. It is kept here because the log may have dropped its
-   * bytes from memory since.
-   */
-  #partlyApplied: Entry | null = null;
 
   constructor({ ownSession, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -383,12 +378,6 @@ export class ApplyTurn<Result> {
     for (const { id } of this.#readsReady.splice(0)) this.#parts.listener.readFailed(id, 'leadership-lost');
   }
 
-  /** Applies the rest of a partly applied entry, however long that takes. */
-  finishEntry(): void {
-    const entry = this.#partlyApplied;
-    if (entry !== null && this.#parts.applier.isMidEntry) this.#applyEntries([entry], null);
-  }
-
   /** Applies as many committed entries as fit into one turn. */
   applyCommitted(): void {
     const { backlog, settings } = this.#parts;
@@ -415,7 +404,6 @@ export class ApplyTurn<Result> {
     for (const entry of entries) {
       const stable = isLogMemoryReused ? this.#copies.copy(entry) : entry;
       applier.apply(stable, this.#ownSession, timeWithinEntry);
-      this.#partlyApplied = applier.isMidEntry ? stable : null;
       if (resumesEntry || applier.isMidEntry || !this.#time.hasTimeLeft) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;

@@ -80,7 +80,16 @@ type Phase<Result> =
  * existing one, or resumes from its log.
  *
  * It does no I/O itself. It queues its inputs, and processes them in *turns*. Call `turn` whenever it has
- * scheduled one.
+ * called your `schedule` callback. `library/start-replica.ts` shows how to assemble one. `replicaSettings()`
+ * returns the settings of `startReplica`, and `PromisedLog` turns its results into promises.
+ *
+ * Given the option `tickMs`, it sleeps while nothing is due. Call `tick` at the time `nextTickMs`, which each
+ * `turn` may change. A `Ticker` does that if you give it `() => node.nextTickMs`, and call `Ticker.look`
+ * after each `turn` so that it rereads that time.
+ *
+ * If a later release of your program applies commands differently, declare the versions that it supports in
+ * the option `program`. Once all members support the new version and an operator requests `raise-version`,
+ * the state machine's `behaviourChanged` is called at the same index everywhere.
  */
 export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #parts: ClusterNodeParts<Result>;
@@ -219,11 +228,6 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    */
   get isMidEntry(): boolean {
     return this.#replica?.isMidEntry === true;
-  }
-
-  /** Applies the rest of a partly applied entry now. Call it between turns. It throws as `turn` does. */
-  finishEntry(): void {
-    this.#replica?.applying.finishEntry();
   }
 
   /** Whether a snapshot is being taken or loaded. */
@@ -508,11 +512,6 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       waitingFor: this.#lostMajority.reason,
       highestReadable: this.#supportedVersions.reads.highest,
     });
-  }
-
-  /** @deprecated Use `status()`, which returns the same. */
-  snapshot(): NodeSnapshot {
-    return this.status();
   }
 
   get #replica(): Replica<Result> | null {

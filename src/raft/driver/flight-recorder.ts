@@ -31,11 +31,8 @@ export interface Segment {
   readonly start: string;
   readonly tape: TapeContents;
   readonly end: string;
-  /**
-   * The `EffectsChecksum` after each step. A step that threw has none. Missing in recordings of 0.6.1 and
-   * earlier.
-   */
-  readonly checksums?: readonly number[];
+  /** The `EffectsChecksum` after each step. A step that threw has none. */
+  readonly checksums: readonly number[];
 }
 
 /**
@@ -44,8 +41,8 @@ export interface Segment {
  */
 export interface Recording {
   readonly format: number;
-  /** The node's `CORE_RELEASE`. Missing in recordings of 0.6.1 and earlier. */
-  readonly release?: string;
+  /** The node's `CORE_RELEASE`. */
+  readonly release: string;
   readonly server: NodeId;
   /** Added to a time on a tape, this gives the node's wall clock. */
   readonly clockMs: number;

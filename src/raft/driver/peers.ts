@@ -31,9 +31,9 @@ export interface Greeting {
   readonly to: NodeId;
   /** The random ID of the sender's data folder, 32 hex digits. */
   readonly folderId: string;
-  /** The IDs of the sender's earlier folders. Only releases 0.1 and 0.2 list any; later ones send none. */
+  /** Always empty, and never read. Release 1.2.0 refuses a greeting without it. */
   readonly formerFolderIds: readonly string[];
-  /** The random ID of the sender's process. Undefined from releases up to 0.3. */
+  /** The random ID of the sender's process. Undefined if not announced. */
   readonly process?: string | undefined;
   /** The random ID of the sender's cluster, 32 hex digits. Null while its folder is empty. */
   readonly clusterId: string | null;
@@ -53,10 +53,7 @@ export interface Greeting {
    * announced.
    */
   readonly timings?: string | undefined;
-  /**
-   * The log index of the sender's newest membership, if that lists its folder. Undefined otherwise, and from
-   * releases up to 0.8.1.
-   */
+  /** The log index of the sender's newest membership, if that lists its folder. Undefined otherwise. */
   readonly listedAt?: number | undefined;
 }
 

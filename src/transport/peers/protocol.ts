@@ -142,10 +142,7 @@ type Opening =
       readonly greeting: Greeting;
       /** The sender's clock; undefined if it does not send it. */
       readonly clockMs?: number | undefined;
-      /**
-       * Only in the accepting node's greeting. It accepts a heartbeat connection that presents this token.
-       * Releases up to 0.5.3 send no token, so no heartbeat connection is opened to them.
-       */
+      /** Only in the accepting node's greeting. It accepts a heartbeat connection with this token. */
       readonly heartbeatToken?: string | undefined;
     }
   | HeartbeatOpening
@@ -231,7 +228,7 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
 
 /** Ignores unknown fields, because a later version may add some and must still get a proper refusal. */
 function parseGreeting(fields: Fields): Greeting | null {
-  const { from, to, folderId, clusterId, formerFolderIds, address } = fields;
+  const { from, to, folderId, clusterId, address } = fields;
   // `versions` are those of the peer protocol, and `reads` those of the log and snapshot formats.
   const versions = parseVersionRange(fields['versions']);
   const reads = parseVersionRange(fields['reads']);
@@ -239,17 +236,17 @@ function parseGreeting(fields: Fields): Greeting | null {
   if (versions === null || reads === null || !isPeerName(from) || !isPeerName(to)) return null;
   if (!isHex32(folderId)) return null;
   if (clusterId !== null && !isHex32(clusterId)) return null;
-  if (!Array.isArray(formerFolderIds) || !formerFolderIds.every(isHex32)) return null;
   if (address !== null && !isAddress(address)) return null;
 
-  // Fields that came with later releases are optional, and an invalid one counts as absent.
+  // The other fields are optional, so that a node that is too old gets a proper refusal. An invalid one
+  // counts as absent.
   return {
     versions,
     reads,
     from: nodeId(from),
     to: nodeId(to),
     folderId,
-    formerFolderIds,
+    formerFolderIds: [],
     process: isHex32(fields['process']) ? fields['process'] : undefined,
     clusterId,
     address,
@@ -260,7 +257,7 @@ function parseGreeting(fields: Fields): Greeting | null {
   };
 }
 
-/** Reads an optional address, which early versions do not send. */
+/** Reads an optional address. */
 const parseAddress = (value: unknown): string | undefined =>
   value === '' || isAddress(value) ? value : undefined;
 

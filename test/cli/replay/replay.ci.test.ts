@@ -43,15 +43,12 @@ const withSegments = (recording: Recording, change: (segment: Segment) => object
 /** Changes the checksums from this step on, as if the node had done something else there. */
 const differingAt = (step: number, recording: Recording): Recording =>
   withSegments(recording, ({ checksums }) => ({
-    checksums: checksums!.map((sum, index) => (index < step ? sum : sum + 1)),
+    checksums: checksums.map((sum, index) => (index < step ? sum : sum + 1)),
   }));
-/** Removes what releases up to 0.6.1 do not record. */
-const older = ({ format, server, clockMs, error, segments }: Recording): Recording => ({
-  format,
-  server,
-  clockMs,
-  error,
-  segments: segments.map(({ number, start, tape, end }) => ({ number, start, tape, end })),
+/** The recording as if another release had made it, whose core differs in the very last step. */
+const ofOtherCore = (recording: Recording): Recording => ({
+  ...differingAt(recording.segments[0]!.checksums.length - 1, recording),
+  release: '0.0.1',
 });
 
 /** Makes the leader's core throw, and returns the recording that the node saves. */
@@ -210,28 +207,11 @@ describe('replay', () => {
 
     const recordings = [first!, other.get(second!.id)].map(recordingOf);
     const { violations, title, verdict } = replayAll(...recordings);
-    // The violation is also found in the recordings of an older release. A mismatch outranks it.
-    expect([verdict, replayAll(...recordings.map(older)).verdict]).toEqual(['illegal', 'illegal']);
+    // The violation is also found in the recordings of another release. A mismatch outranks it.
+    expect([verdict, replayAll(...recordings.map(ofOtherCore)).verdict]).toEqual(['illegal', 'illegal']);
     expect(replayAll(...recordings, differingAt(0, recordingOf(old))).verdict).toBe('mismatch');
     expect(violations).toEqual([expect.stringContaining('Election Safety')]);
     expect(title).toBe(`${second!.id} broke a rule of Raft.`);
-  });
-
-  it('skips a segment of an older recording that the core does not reproduce, and warns', () => {
-    const { next, others } = failOver(startMemoryCluster(3));
-    const recording = older(recordingOf(next));
-    // With another heartbeat interval in its start state, the core does something else than the node did.
-    const segments = recording.segments.map((segment) => ({
-      ...segment,
-      start: segment.start.replace('"heartbeatTicks":2', '"heartbeatTicks":3'),
-    }));
-
-    const { warnings, page } = replay({
-      recordings: [{ ...recording, segments }, recordingOf(others[0]!)],
-      missing: [],
-    });
-    expect(warnings).toEqual([expect.stringMatching(`^${next.id} is unverified.* are left out`)]);
-    expect(rowsOf(page).filter((row) => row.startsWith(next.id))).toEqual([]);
   });
 
   it('folds the rounds of a long time without a majority', () => {
@@ -295,9 +275,9 @@ describe('the verdict of a replay', () => {
   });
 
   it.each<[string, (segment: Segment) => object, string]>([
-    ['the first step', ({ checksums }) => ({ checksums: checksums!.with(0, 1) }), 'another checksum'],
+    ['the first step', ({ checksums }) => ({ checksums: checksums.with(0, 1) }), 'another checksum'],
     ['the end state', ({ end }) => ({ end: end.replace('"term":3', '"term":4') }), 'of a segment (term)'],
-    ['the number of steps', ({ checksums }) => ({ checksums: [...checksums!, 0] }), 'for more steps'],
+    ['the number of steps', ({ checksums }) => ({ checksums: [...checksums, 0] }), 'for more steps'],
     [
       'the numbers on the tape',
       ({ tape }) => ({ tape: { ...tape, numbers: [...tape.numbers, 7] } }),
@@ -351,7 +331,7 @@ describe('the verdict of a replay', () => {
 
   it("is unverified if one node is, and marks only the other nodes' steps as legal", () => {
     const [winner, voter] = failover();
-    const { verdict, page } = replayAll(winner, older(voter));
+    const { verdict, page } = replayAll(winner, ofOtherCore(voter));
     expect(verdict).toBe('unverified');
     expect(page).not.toContain('passed');
     // Each row's facts start with its node, and end with its mark in bold.
@@ -365,7 +345,7 @@ describe('the verdict of a replay', () => {
 
   it('is a mismatch if one node is, and another is unverified', () => {
     const [winner, voter] = failover();
-    expect(replayAll(older(voter), differingAt(20, winner))).toMatchObject({
+    expect(replayAll(ofOtherCore(voter), differingAt(20, winner))).toMatchObject({
       verdict: 'mismatch',
       warnings: [expect.stringContaining('is unverified')],
     });
@@ -404,19 +384,12 @@ describe('recording', () => {
   });
 });
 
-/* Replay pages saved from real clusters of a release that recorded no checksums. */
+/** Replay pages with the inputs of real clusters. Their checksums were computed by the core of 1.2.0. */
 const FOLDER = new URL('recordings/', import.meta.url);
 
-it.each(readdirSync(FOLDER))('replays the older page %s as unverified, without differences', (name) => {
+it.each(readdirSync(FOLDER))('verifies the saved page %s', (name) => {
   const recordings = parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name);
-  const { page, ...rest } = replayAll(...recordings);
-  expect(rest).toMatchObject({
-    verdict: 'unverified',
-    warnings: [expect.stringMatching(/ and n\d are unverified/)],
-    violations: [],
-  });
-  expect(recordings.flatMap((recording) => replayRecording(recording).divergences)).toEqual([]);
-  expect(page).not.toMatch(/passed|✓/);
+  expect(replayAll(...recordings)).toMatchObject(NO_PROBLEMS);
 });
 
 describe('the pre-vote on a replay page', () => {

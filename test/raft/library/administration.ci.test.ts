@@ -20,23 +20,19 @@ async function start() {
 }
 
 describe('status', () => {
-  it('reports the same state as the deprecated snapshot', async () => {
+  it("reports the leader's state and its last snapshot", async () => {
     const { cluster, leader } = await start();
     await cluster.until(leader.propose(Uint8Array.of(7)));
     await cluster.until(leader.takeSnapshot());
 
-    const { node, term, appliedIndex, stateHash, snapshot } = leader.snapshot();
+    const { id, appliedIndex, stateHash } = leader.status();
     // The machine's hash is its list, here "7". The replica appends eight hexadecimal digits of its own.
     expect(stateHash).toMatch(/^7[0-9a-f]{8}$/);
     expect(leader.status()).toMatchObject({
-      id: node,
       role: 'leader',
-      leader: node,
+      leader: id,
       ready: true,
-      term,
-      appliedIndex,
-      stateHash,
-      lastSnapshot: snapshot,
+      lastSnapshot: { index: appliedIndex },
       problems: [],
     });
   });

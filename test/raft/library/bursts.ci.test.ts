@@ -101,47 +101,4 @@ describe('a burst of commands', () => {
     await all;
     expect(replica.status().stateHash).toMatch(HASH_AFTER_BURST);
   });
-
-  it('is finished by the deprecated snapshot(), whose hash always belongs to its index', async () => {
-    const { replica, before, first, all } = await startBurst();
-    await first;
-
-    const { appliedIndex, stateHash } = replica.snapshot();
-    expect(appliedIndex).toBe(before.appliedIndex + 1);
-
-    expect(await all).toHaveLength(COMMANDS);
-    expect(replica.status()).toMatchObject({ appliedIndex, stateHash });
-  });
-
-  it('is finished by snapshot() after a kill, too', async () => {
-    const { replica, before, first, all } = await startBurst();
-    all.catch(() => undefined);
-    await first;
-
-    await replica.kill();
-    const { appliedIndex, stateHash } = replica.snapshot();
-    expect(appliedIndex).toBe(before.appliedIndex + 1);
-    expect(stateHash).toMatch(HASH_AFTER_BURST);
-  });
-
-  it('is applied once if the state machine calls snapshot()', async () => {
-    const { machine, replica, all } = await startBurst();
-    machine.onApply = () => void replica.snapshot();
-    await all;
-    expect(machine.items).toHaveLength(COMMANDS);
-  });
-
-  it('stops the replica if a command throws within snapshot()', async () => {
-    const { machine, replica, first, all } = await startBurst();
-    await first;
-
-    machine.onApply = () => {
-      throw new SyntaxError('a malformed command');
-    };
-    const failure = replica.failed.then((error) => error);
-    replica.snapshot();
-
-    await expect(all).rejects.toMatchObject({ code: 'IN_DOUBT' });
-    expect(await failure).toBeInstanceOf(SyntaxError);
-  });
 });

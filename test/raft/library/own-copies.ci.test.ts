@@ -146,7 +146,7 @@ describe('a replica', () => {
     }
   });
 
-  it.each(['status', 'snapshot', 'counters'] as const)('returns a copy from %s()', async (method) => {
+  it.each(['status', 'counters'] as const)('returns a copy from %s()', async (method) => {
     const replica = (await TestCluster.start({ machine })).replica('n1');
     const before = structuredClone(replica[method]());
 

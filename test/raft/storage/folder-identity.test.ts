@@ -67,11 +67,12 @@ describe('readIdentity and writeIdentity', () => {
     expect(undetectedBits).toEqual([]);
   });
 
-  it('write the obsolete fields that releases 0.1 and 0.2 require', () => {
+  it('ignore the obsolete fields that 1.2.0 and earlier releases wrote', () => {
+    const fields = { format: 2, formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0, ...IDENTITY };
     const disk = new SimDisk();
-    writeIdentity(disk, IDENTITY);
-    const fields = JSON.parse(new TextDecoder().decode(disk.readFile('identity.json')));
-    expect(fields).toMatchObject({ formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0 });
+    const text = JSON.stringify({ ...fields, check: crc32(JSON.stringify(fields)) });
+    disk.replaceFile('identity.json', new TextEncoder().encode(text));
+    expect(readIdentity(disk)).toEqual(IDENTITY);
   });
 
   it('reject an unknown format version', () => {

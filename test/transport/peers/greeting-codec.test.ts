@@ -21,9 +21,8 @@ const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.
 
 describe('encodeOpening and decodeOpening', () => {
   it.each([null, 'ff'.repeat(16)])('round-trips a greeting with the cluster ID %s', (clusterId) => {
-    const formerFolderIds = ['ee'.repeat(16)];
     const optional = { listedAt: 7, process: 'aa'.repeat(16), client: 'a:1', http: '', timings: 'fast' };
-    const greeting = { ...greetingOf('n1', 'n2'), clusterId, formerFolderIds, ...optional };
+    const greeting = { ...greetingOf('n1', 'n2'), clusterId, ...optional };
     const opening = { kind: 'greeting', greeting } as const;
     expect(decodeOpening(encodeOpening(opening))).toEqual(opening);
   });
@@ -51,10 +50,12 @@ describe('encodeOpening and decodeOpening', () => {
       'an invalid folder ID',
       jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), folderId: '../..' }),
     ],
-    ...Object.keys(greetingOf('n1', 'n2')).map((field): [string, Uint8Array] => [
-      `a number as the field ${field}`,
-      jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), [field]: 5 }),
-    ]),
+    ...['versions', 'reads', 'from', 'to', 'folderId', 'clusterId', 'address'].map(
+      (field): [string, Uint8Array] => [
+        `a number as the field ${field}`,
+        jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), [field]: 5 }),
+      ],
+    ),
     [
       'a greeting without versions',
       jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), versions: null }),

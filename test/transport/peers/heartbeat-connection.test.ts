@@ -139,7 +139,7 @@ describe('the heartbeat connection', () => {
     expect(n2.texts).toEqual(['!of this process']);
   });
 
-  it('is not opened to an older release that sends no token', async () => {
+  it('is not opened to a peer that sends no token', async () => {
     let bytes = 0;
     const old = await serve((socket) => {
       socket.on('data', (chunk: Buffer) => (bytes += chunk.length));
