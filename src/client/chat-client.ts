@@ -374,10 +374,7 @@ export class ChatShell implements AccountClient {
     return text;
   }
 
-  /**
-   * Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is
-   * harmless.
-   */
+  /** Sends the setup commands after a login, ahead of the program's own. */
   #afterLogin(): void {
     if (this.#isBot) this.#sendInBackground('profile|bot|yes');
     this.#subscribeToPresence();
@@ -430,7 +427,7 @@ export class ChatShell implements AccountClient {
 
   /** Updates the inbox and reports its size for flow control, then passes the event to the callbacks. */
   #onEvent(rawEvent: ClientEvent): void {
-    // A device gets every message in the form of a conversation's line, even from an older cluster.
+    // A client that should be a device gets every message as a conversation's line, even if it is a program.
     const event =
       rawEvent.kind === 'message' && this.#requestedKind === 'device'
         ? { ...rawEvent, message: withPlainAuthor(asConversationLine(rawEvent.message)) }

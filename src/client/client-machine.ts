@@ -252,10 +252,7 @@ export class ClientMachine {
     this.#sendHello(attempt, this.#session.confirmReplies());
   }
 
-  /**
-   * Whether the client uses flow control (`credit`). A node of version 0.5.1 or earlier rejects `credit` and
-   * `flags` with a line that the client ignores.
-   */
+  /** Whether the client uses flow control (`credit`). */
   get #usesCredit(): boolean {
     return this.#options.catchUp === 'all' && this.#options.as === 'device';
   }
@@ -328,10 +325,10 @@ export class ClientMachine {
     }
     if (link.kind !== 'greeting') return;
 
-    // This is the handshake. If the node rejects the kind of client, repeat it as the other kind.
-    const fallback = fallbackKind(code, this.#clientKind, this.#options.as);
-    if (fallback !== null) {
-      this.#clientKind = fallback;
+    // This is the handshake. A saved state may be a program's although the cluster knows the client as a
+    // device. The node then replies `conflict`.
+    if (code === 'conflict' && this.#clientKind === 'program' && this.#options.as === 'device') {
+      this.#clientKind = 'device';
       this.#session.outbox.connectionLost();
       return this.#sendHello(link.attempt, this.#session.confirmReplies());
     }
@@ -346,8 +343,7 @@ export class ClientMachine {
     this.#previousId = null;
     this.#emitStatus({ kind: 'connected', node, resent });
 
-    // Asks a busy node to queue password checks. An older node rejects this with a line that the client
-    // ignores.
+    // Asks a busy node to queue password checks.
     if (this.#options.passwords === 'in-queue')
       this.#networkEffects.push({ kind: 'write', attempt, text: 'queue|on\n' });
   }
@@ -601,14 +597,3 @@ type ClientKind = 'program' | 'device';
 /** The kind of client to start as. A client that was a program in an earlier run stays one. */
 const initialKind = ({ as = 'program', saved }: ClientMachineOptions): ClientKind =>
   saved !== null && saved.device !== true ? 'program' : as;
-
-/**
- * The kind of client to try after this reply to `hello`; null to keep the current kind. A node without device
- * support replies `invalid`, so the client falls back to `program`. If that node was only lagging, the
- * cluster may already know the client as a device. It then replies `conflict`, and the client switches back.
- */
-function fallbackKind(code: string, current: ClientKind, wanted: ClientKind | undefined): ClientKind | null {
-  if (wanted !== 'device') return null;
-  if (current === 'device' && code === 'invalid') return 'program';
-  return current === 'program' && code === 'conflict' ? 'device' : null;
-}

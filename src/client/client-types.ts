@@ -35,7 +35,7 @@ export interface ClientMachineOptions extends ClientLimits {
   /**
    * A `program` receives only direct messages. A `device` receives every line (message or event) of its
    * account's conversations, including rooms and what the account sends from other devices. The client falls
-   * back to `program` if the cluster does not support devices yet, or if the saved state is a program's.
+   * back to `program` if the saved state is a program's.
    */
   readonly as?: 'program' | 'device';
   /**

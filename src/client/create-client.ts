@@ -55,10 +55,7 @@ export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
   readonly notices?: boolean;
   /** Marks the account as a bot at each login. People see that, and `@all` does not include it. */
   readonly bot?: boolean;
-  /**
-   * Whether received messages include `isComment` and `isContinued`. Needs a cluster that runs version 6 of
-   * the chat's rules.
-   */
+  /** Whether received messages include `isComment` and `isContinued`. */
   readonly flags?: boolean;
 }
 
@@ -205,10 +202,7 @@ export interface CommandClient {
   readonly connectionCount: () => number;
   /** The last known ID of the account that the client is logged in as. */
   readonly login: string | null;
-  /**
-   * The kind of client; see `ClientOptions.as`. It may change until the first connection, because an old
-   * cluster does not support devices.
-   */
+  /** The kind of client; see `ClientOptions.as`. */
   readonly as: 'program' | 'device';
   /**
    * Stops accepting commands, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and
@@ -267,7 +261,7 @@ function nodePlatform(stateFile: string | undefined, warn = emitFallbackWarning)
     connect: (node, listener) => new NodeConnection(node, listener),
     saved,
     save: stateFile === undefined ? null : (state) => writeStateFile(stateFile, state),
-    onFallback: () => warn(explainFallback(stateFile, saved)),
+    onFallback: () => warn(explainFallback(stateFile)),
   };
 }
 
@@ -276,16 +270,14 @@ function emitFallbackWarning(message: string): void {
 }
 
 /** Explains why a client that should be a device is a program, and how to change that. */
-function explainFallback(stateFile: string | undefined, saved: SavedState | null): string {
+function explainFallback(stateFile: string | undefined): string {
   const problem = 'This client is not a device, so it receives no room messages.';
   const restart =
     stateFile === undefined
       ? 'restart this client'
       : `stop this client once its commands are answered, delete ${stateFile}, and log in again`;
 
-  if (saved !== null && saved.device !== true)
-    return `${problem} Its state file is from a run that was not a device. To fix that, ${restart}.`;
-  return `${problem} The cluster has no rooms yet. Ask an operator to start all nodes and run conclave upgrade. Then ${restart}.`;
+  return `${problem} Its state file is from a run that was not a device. To fix that, ${restart}.`;
 }
 
 const KEEP_ALIVE_AFTER_MS = 10_000;

@@ -6,7 +6,7 @@
  * A client that is still logged in keeps its ID, and with it a device's position. That is how a bot resumes,
  * although it logs in at every start.
  *
- * From version 12 on, the new ID takes over that position too, and the cluster expires the old one.
+ * The new ID takes over that position too, and the cluster expires the old one.
  *
  * The cluster recognizes a resent command only under the same ID. The ID therefore changes only when all
  * commands before the sign-in have their replies. Those behind it have no numbers yet.

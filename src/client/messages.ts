@@ -2,8 +2,7 @@
  * The client library's API for single messages and for files. The methods for messages are implemented here,
  * and those for files in `file-methods.ts`.
  *
- * A "line" is one item of a conversation: a message or an event. "The rules" are the cluster's versioned chat
- * logic, which an operator upgrades.
+ * A "line" is one item of a conversation: a message or an event.
  */
 
 import {
@@ -29,7 +28,7 @@ import type { ClientReply } from './client-types.ts';
 export interface MessageClient {
   /** Replies to a message in its conversation: `client.reply(line, 'Good idea')`. */
   reply(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
-  /** Replies in the thread only. Needs version 6 of the rules. */
+  /** Replies in the thread only. */
   comment(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
   /**
    * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could
@@ -56,17 +55,17 @@ export interface MessageClient {
   unpin(message: MessageRef, options?: CommandOptions): Promise<void>;
   /** The pinned messages of a conversation, in the order of pinning. */
   pins(conversation: string, options?: CommandOptions): Promise<readonly ConversationLine[]>;
-  /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules. */
+  /** Mutes the thread that starts with this message, or unmutes it. */
   muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
   /**
    * Follows the thread that starts with this message in a room, or unfollows it. Its later replies then reach
    * this account as if it had written there. Beyond 200 threads, the oldest is unfollowed. Following unmutes
-   * a thread, and muting unfollows it. Needs version 8 of the rules.
+   * a thread, and muting unfollows it.
    */
   followThread(message: MessageRef, follows: boolean, options?: CommandOptions): Promise<void>;
   /**
    * Marks the account's Activity (its list of mentions and thread replies) as read on all devices, up to this
-   * message. With `only`, marks just this one entry. Needs version 6 of the rules.
+   * message. With `only`, marks just this one entry.
    */
   markActivityRead(
     message: MessageRef,
@@ -133,16 +132,13 @@ export interface FileClient {
    * with `NOT_DONE`.
    */
   sendFile(to: string, file: string | FileContent, options?: SendFileOptions): Promise<SentMessage>;
-  /**
-   * Sends up to ten files as one message, which has a line for each file. Resolves with the first line. Needs
-   * version 6 of the rules.
-   */
+  /** Sends up to ten files as one message, which has a line for each file. Resolves with the first line. */
   sendFiles(
     to: string,
     files: readonly (string | FileContent)[],
     options?: SendFilesOptions,
   ): Promise<SentMessage>;
-  /** Sets the account's picture, or removes it. Needs version 6 of the rules. */
+  /** Sets the account's picture, or removes it. */
   setPicture(file: string | FileContent | null, options?: CommandOptions): Promise<void>;
   /**
    * The bytes of a file that was sent with a message: `if (line.file) await client.readFile(line.file)`.

@@ -25,13 +25,12 @@ export type Change =
   | { readonly kind: 'received'; readonly conversation: string; readonly upTo: number }
   /**
    * The node skipped the lines with IDs above `after` and up to `upTo`, except direct messages that no device
-   * has received. Load them with `history`. This happens only at the first login of a new client, or at a
-   * node of version 0.5.1 or earlier.
+   * has received. Load them with `history`. This happens only at the first login of a new client.
    */
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
   /**
    * The version of the chat's rules that the cluster runs, which determines its features. Sent after a login
-   * and after an upgrade, from version 6 on.
+   * and after an upgrade.
    */
   | { readonly kind: 'rules'; readonly version: number }
   /**
@@ -46,14 +45,14 @@ export type Change =
       readonly muted: readonly number[];
       /**
        * The first messages of followed threads, each with the ID after which its replies count. Present if
-       * there are any, which needs version 8 of the rules.
+       * there are any.
        */
       readonly followed?: readonly { readonly message: number; readonly after: number }[] | undefined;
-      /** The first messages of threads, each with the ID up to which it is read. From version 12 on. */
+      /** The first messages of threads, each with the ID up to which it is read. */
       readonly threads?: readonly { readonly message: number; readonly upTo: number }[] | undefined;
-      /** Replies up to this ID that appear only in their thread are read too. From version 12 on. */
+      /** Replies up to this ID that appear only in their thread are read too. */
       readonly floor?: number | undefined;
-      /** Single entries that are read, and that `opened` is too short for. From version 12 on. */
+      /** Single entries that are read, and that `opened` is too short for. */
       readonly openedOlder?: readonly number[] | undefined;
     }
   /** This person's notifications are paused now, or no longer. Sent from version 8 of the rules on. */

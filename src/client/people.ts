@@ -1,6 +1,5 @@
 /*
- * The client library's methods for profiles, notification settings and app passwords. "The rules" are the
- * cluster's versioned chat logic; an operator upgrades them.
+ * The client library's methods for profiles, notification settings and app passwords.
  */
 
 import { nameOfId } from '../chat/text/account-ids.ts';
@@ -32,13 +31,11 @@ export interface PeopleClient {
   setName(name: string, options?: CommandOptions): Promise<void>;
   /** Sets the status, up to 100 characters. An empty text clears it. */
   setStatus(text: string, options?: CommandOptions): Promise<void>;
-  /**
-   * Lets the current status expire at this time, such as `2026-12-21T18:00Z`. Needs version 6 of the rules.
-   */
+  /** Lets the current status expire at this time, such as `2026-12-21T18:00Z`. */
   setStatusEnd(until: string, options?: CommandOptions): Promise<void>;
   /**
    * Pauses notifications every day during these hours, as in `22:00-07:00 Europe/Berlin`. An empty text turns
-   * that off. Needs version 6 of the rules.
+   * that off.
    */
   setQuietHours(hours: string, options?: CommandOptions): Promise<void>;
   /** Sets the away message, up to 100 characters. An empty text clears it. */
@@ -52,14 +49,12 @@ export interface PeopleClient {
   setNotify(conversation: string, level: NotifyLevel, options?: CommandOptions): Promise<void>;
   /**
    * Joins the rooms that the cluster's operator has chosen for new accounts, or else `#general`. Chat
-   * programs for people call it right after `createAccount`. It joins nothing for bots, or on an older
-   * cluster.
+   * programs for people call it right after `createAccount`. It joins nothing for bots.
    */
   welcome(options?: CommandOptions): Promise<void>;
   /**
    * Creates an app password for another client, such as an IRC client, which can log in with it but not
-   * manage the account. It is returned only once. Another call with the same name replaces it. Needs version
-   * 5 of the chat's rules.
+   * manage the account. It is returned only once. Another call with the same name replaces it.
    */
   createAppPassword(name: string, options?: CommandOptions): Promise<string>;
   /** Lists the app passwords, oldest first. */
@@ -87,10 +82,7 @@ export interface Person {
   /** The name shown to people, in any script. Empty if there is none. It need not be unique. */
   readonly displayName: string;
   readonly status: string;
-  /**
-   * When the status expires, as an ISO-8601 time. This, `picture` and `quietHours` need version 6 of the
-   * rules.
-   */
+  /** When the status expires, as an ISO-8601 time. */
   readonly statusUntil?: string;
   /** The ID of their picture, which nodes serve at `/files/ID/picture`. */
   readonly picture?: string;
@@ -100,15 +92,15 @@ export interface Person {
   readonly away: string;
   readonly isOnline: boolean;
   readonly isBot: boolean;
-  /** Present for the account that sends reminders. Needs version 11 of the rules. */
+  /** Present for the account that sends reminders. */
   readonly isBuiltIn?: true;
   /** Present if the account is banned from the whole chat, and so cannot log in. */
   readonly isDeactivated?: true;
-  /** Present if they are an administrator. Needs version 7 of the rules. */
+  /** Present if they are an administrator. */
   readonly isAdministrator?: true;
-  /** Present if they see only their own rooms, and the people in them. Needs version 12 of the rules. */
+  /** Present if they see only their own rooms, and the people in them. */
   readonly isGuest?: true;
-  /** Present while their notifications are paused, also by quiet hours. Needs version 8 of the rules. */
+  /** Present while their notifications are paused, also by quiet hours. */
   readonly isPaused?: true;
 }
 
@@ -202,12 +194,7 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       await runCommand(`notify|${conversation}|${level}`, options);
     },
     async welcome(options = {}) {
-      try {
-        await runCommand('welcome', options);
-      } catch (error) {
-        // An older cluster does not support this command.
-        if (!(error instanceof ClientError) || error.code !== 'INVALID_COMMAND') throw error;
-      }
+      await runCommand('welcome', options);
     },
     async createAppPassword(name, options = {}) {
       const code = newSecretCode();

@@ -2,8 +2,7 @@
  * The client library's methods for rooms and conversations: the public interface, its options, and the
  * implementation, which builds protocol lines (docs/reference/protocol.md) and parses the replies.
  *
- * A "line" of a conversation is a message or an event. "The rules" are the cluster's versioned chat logic,
- * which an operator upgrades.
+ * A "line" of a conversation is a message or an event.
  */
 
 import { formatPosition, positionOf } from '../chat/text/time-position.ts';
@@ -77,7 +76,7 @@ export interface RoomClient {
   invite(room: string, name: string, options?: CommandOptions): Promise<void>;
   /**
    * Makes a user a member of a room at once. Any member may do so. Resolves with `invited` if the user only
-   * got an invitation, as one who has left the room does. Needs version 8 of the rules.
+   * got an invitation, as one who has left the room does.
    */
   addMember(room: string, name: string, options?: CommandOptions): Promise<'added' | 'invited'>;
   /** Removes a member, who can be invited again. For room operators. */
@@ -112,10 +111,7 @@ export interface RoomClient {
    * `has:file`. If the result is shorter than `limit`, there are no more lines.
    */
   search(words: string, options?: SearchOptions): Promise<readonly ConversationLine[]>;
-  /**
-   * Like `search`, but newest first by time, also in imported history, and with the filter `has:link`. A node
-   * of 0.7 or earlier rejects it with `INVALID_COMMAND`.
-   */
+  /** Like `search`, but newest first by time, also in imported history, and with the filter `has:link`. */
   find(words: string, options?: FindOptions): Promise<readonly ConversationLine[]>;
   /** The account's conversations, newest first. */
   chats(options?: CommandOptions): Promise<readonly Chat[]>;
@@ -149,7 +145,7 @@ export type Rank = 'owner' | 'operator' | 'speaker' | 'member' | 'banned' | 'non
 export interface RoomChanges extends CommandOptions {
   /** The new name. The previous one still finds the room. */
   readonly name?: string | undefined;
-  /** A display name in any script; empty for none. Needs version 6 of the rules. */
+  /** A display name in any script; empty for none. */
   readonly displayName?: string | undefined;
   /** Who may join. */
   readonly entry?: Room['entry'] | undefined;

@@ -3,15 +3,14 @@ import { decodeDeviceText } from '../chat/text/visible-text.ts';
 
 /*
  * The types and parsers of the cluster's replies about rooms and conversations. Each reply line has the form
- * `name|key=value;key=value|text` (docs/reference/protocol.md, "Fields for programs"). "The rules" are the
- * cluster's versioned chat logic, so older clusters omit some fields.
+ * `name|key=value;key=value|text` (docs/reference/protocol.md, "Fields for programs").
  */
 
 /** A room, as the account sees it. */
 export interface Room {
   /** With its `#`. */
   readonly name: string;
-  /** A name for display, without `#`. Optional, and sent from version 6 of the rules on. */
+  /** A name for display, without `#`. */
   readonly displayName?: string;
   /** The user who sent the account's pending invitation. From version 6 of the rules on. */
   readonly invitedBy?: string;
@@ -25,7 +24,7 @@ export interface Room {
   readonly members: number;
   /** How many of the members are webhooks' bots, if there are any. From version 8 of the rules on. */
   readonly hooks?: number;
-  /** How many of the members are guests, if there are any. Needs version 12 of the rules. */
+  /** How many of the members are guests, if there are any. */
   readonly guests?: number;
   /**
    * The account's basic role in the room. It is `member` for a room operator, and `none` for a banned
@@ -64,7 +63,7 @@ export interface Member {
   /** A member who may write where only operators may. */
   readonly isSpeaker: boolean;
   readonly isOnline: boolean;
-  /** Present for a guest. Needs version 12 of the rules. */
+  /** Present for a guest. */
   readonly isGuest?: true;
   /** The ID of their picture, which nodes serve at `/files/ID/picture`. From version 6 of the rules on. */
   readonly picture?: string;
@@ -115,9 +114,9 @@ export interface Chat {
   readonly unreadFrom: number;
   /** Starred conversations are listed first. */
   readonly isStarred: boolean;
-  /** Its section in the account's sidebar. Needs version 11 of the rules. */
+  /** Its section in the account's sidebar. */
   readonly section?: string;
-  /** Set if the account has closed it, and it has had no message since. Needs version 12 of the rules. */
+  /** Set if the account has closed it, and it has had no message since. */
   readonly isClosed?: true;
   /** The others have received what the account wrote, up to this message. */
   readonly receivedUpTo: number;
@@ -249,8 +248,7 @@ const writersOf = (value: string): RoomWriters =>
   value === 'operators' || value === 'nobody' ? value : 'all';
 
 /**
- * Parses a notification level. Older clusters do not send it, so the default for the kind of conversation
- * applies.
+ * Parses a notification level. Without one, the default for the kind of conversation applies.
  */
 function notifyLevelOf(value: string, conversation: string): NotifyLevel {
   if (value === 'all' || value === 'mentions' || value === 'none') return value;

@@ -79,7 +79,7 @@ export interface ConversationLine extends PushedMessage {
   readonly isCrossed?: true;
   /** With the option `flags`: the author has no account now, and another user may have the name in `from`. */
   readonly isAuthorGone?: true;
-  /** With the option `flags`, from version 8 of the rules on: an edited notice, or the `edit` of a notice. */
+  /** With the option `flags`: an edited notice, or the `edit` of a notice. */
   readonly isEdited?: true;
   /** With the option `flags`, in Activity: the account has answered this, or joined the room after it. */
   readonly isSettled?: true;
@@ -117,8 +117,8 @@ export const isConversationLine = (message: PushedMessage): message is Conversat
   'conversation' in message;
 
 /**
- * Converts a plain message into a `text` line of a direct conversation. Clusters without device support send
- * only plain messages.
+ * Converts a plain message into a `text` line of a direct conversation. A client that is not a device
+ * gets only plain messages.
  */
 export const asConversationLine = (message: PushedMessage): ConversationLine =>
   isConversationLine(message)

@@ -123,7 +123,7 @@ export class SilenceWatch {
       const isGone = reply.code === 'ok' && reply.text === 'no';
       if (isGone) this.#client.onGone();
 
-      // Any reply, even an old node's refusal, shows that the link works for a new connection.
+      // Any reply, even a refusal, shows that the link works for a new connection.
       const isOverdue = performance.now() - this.#silentSinceMs >= this.#client.machine.silenceMs;
       if (isGone || isOverdue) this.#client.moveTo(node);
     };

@@ -297,26 +297,6 @@ it('welcome() adds a new user to #general, but not a bot', async () => {
   await emptyServer.stop();
 });
 
-it('works as a bot on version 3 of the chat rules, which rejects newer commands', async () => {
-  const version3Server = await serveChat(3);
-  const client = createClient({
-    nodes: [version3Server.address],
-    as: 'device',
-    bot: true,
-    onChange: () => undefined,
-  });
-  await client.createAccount('ann');
-  await client.welcome();
-
-  // Version 3 has rooms, but no profiles.
-  expect(await codeOf(client.setStatus('here'))).toBe('INVALID_COMMAND');
-  expect(await client.createRoom('#lobby')).toBeUndefined();
-  expect(await client.members('#lobby')).toMatchObject([{ rank: 'owner', displayName: '' }]);
-
-  await client.close();
-  await version3Server.stop();
-});
-
 it.each<[string, (client: ChatClient) => Promise<unknown>]>([
   ['a missing message', (client) => client.reply(undefined as never, 'hi')],
   ['an invalid message ID', (client) => client.delete(0)],

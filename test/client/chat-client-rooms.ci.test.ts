@@ -269,18 +269,3 @@ it.each<[string, (client: ChatClient) => Promise<unknown>]>([
   clients.push(client);
   expect(await codeOf(invalidCall(client))).toBe('BAD_ARGUMENT');
 });
-
-it('refuses rooms under version 1 of the chat rules, but still delivers direct messages to a device', async () => {
-  const version1Server = await serveChat(1);
-  const [ann, ben] = ['ann', 'ben'].map(() =>
-    createClient({ nodes: [version1Server.address], as: 'device' }),
-  );
-  await ann!.createAccount('ann');
-  await ben!.createAccount('ben');
-  expect(await codeOf(ann!.joinRoom('#lobby'))).toBe('INVALID_COMMAND');
-  await ann!.send('ben', 'hello');
-  const { value } = await within('a line comes', ben!.messages().next());
-  expect(value).toMatchObject({ conversation: 'ann', kind: 'text', from: 'ann', about: 0, text: 'hello' });
-  await Promise.all([ann!.close(), ben!.close()]);
-  await version1Server.stop();
-});

@@ -82,20 +82,23 @@ describe('ClientMachine protocol handling', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('stays a device although a lagging node first rejects devices', () => {
-    const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), as: 'device' });
-    /** Replies to the client's hello with this code, and returns what the client sends next. */
-    const lineAfterHelloReply = (code: string): string => {
-      client.wire!.toNode = '';
-      client.wire!.connection.output = `!hello|${code}|\n`;
-      client.deliverToClient();
-      return client.wire!.toNode;
-    };
+  it("becomes a device if its state is a program's, but the cluster knows it as a device", () => {
+    const saved = {
+      version: 1,
+      clientId: 'a'.repeat(22),
+      nextNumber: 1,
+      unanswered: [],
+      waiting: [],
+      shown: [],
+      login: null,
+    } as const;
+    const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), as: 'device', saved });
+    expect(client.machine.as).toBe('program');
 
-    // After `invalid`, the client tries a hello without `device`. A `conflict` then shows that the cluster
-    // already knows it as a device, so it says `device` again.
-    expect(lineAfterHelloReply('invalid')).toMatch(/^hello\|[^|]+\|1\n$/);
-    expect(lineAfterHelloReply('conflict')).toMatch(/^hello\|[^|]+\|1\|device\n$/);
+    client.wire!.toNode = '';
+    client.wire!.connection.output = '!hello|conflict|\n';
+    client.deliverToClient();
+    expect(client.wire!.toNode).toMatch(/^hello\|[^|]+\|1\|device\n$/);
     expect(client.machine.as).toBe('device');
   });
 

@@ -131,16 +131,15 @@ describe('pipedChat', () => {
   });
 });
 
-// The fake cluster has no devices.
-describe('a device that falls back to a program', () => {
-  it('warns once in each run, with the remedy for its cause', async () => {
+describe("a device with a program's state file", () => {
+  it('warns once in each run, with the remedy', async () => {
     const folder = temporaryFolder();
     const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     onTestFinished(() => {
       emitWarning.mockRestore();
     });
 
-    for (const as of ['device', 'device', 'program'] as const) {
+    for (const as of ['program', 'device', 'program'] as const) {
       const client = createClient({ nodes: nodes(), as, stateFile: join(folder, 'bot.json') });
       await client.login('mason');
       await client.close();
@@ -148,15 +147,19 @@ describe('a device that falls back to a program', () => {
 
     const kind = { type: 'ConclaveWarning', code: 'not-a-device' };
     expect(emitWarning.mock.calls).toEqual([
-      [expect.stringMatching(/no room messages.*conclave upgrade.*delete .*bot\.json/), kind],
       [expect.stringMatching(/no room messages.*Its state file.*delete .*bot\.json/), kind],
     ]);
   });
 
   it("prints the warning on a script's standard error", async () => {
+    const stateFile = join(temporaryFolder(), 'state.json');
+    const program = createCommandClient({ nodes: nodes(), stateFile });
+    await program.send('1|ann');
+    await program.close();
+
     const [input, output, errors] = [new PassThrough(), new PassThrough(), new PassThrough()];
-    input.end('1|mason\n');
-    expect(await pipedChat({ nodes: nodes() }, { input, output, errors })).toBe(true);
-    expect(await readAll(errors.end())).toMatch(/no room messages.*conclave upgrade. Then restart/);
+    input.end('2\n');
+    expect(await pipedChat({ nodes: nodes(), stateFile }, { input, output, errors })).toBe(true);
+    expect(await readAll(errors.end())).toMatch(/no room messages.*Its state file/);
   });
 });

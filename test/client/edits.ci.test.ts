@@ -9,7 +9,6 @@ import { createClient } from '../../src/client/index.ts';
 import type { ChatClient, ChatClientOptions, ConversationLine, MessageRef } from '../../src/client/index.ts';
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { serveChat } from '../support/served-chat.ts';
 
 const FILE = { name: 'plan b.txt', bytes: new TextEncoder().encode('the plan') };
 
@@ -182,17 +181,6 @@ describe('ChatClient edit', () => {
       await expectFile(line, 'final');
     },
   );
-
-  it('works on version 3 of the rules, which cannot show a single message', async () => {
-    const chat = await serveChat(3);
-    const client = createClient({ nodes: [chat.address], as: 'device' });
-    onTestFinished(() => client.close().then(() => chat.stop()));
-    await client.createAccount('ann');
-    await client.createRoom('#den');
-
-    await client.edit(await client.send('#den', 'draft'), 'final');
-    expect(await client.history('#den')).toContainEqual(expect.objectContaining({ kind: 'edited' }));
-  });
 });
 
 describe('terminal /edit and /undo', () => {

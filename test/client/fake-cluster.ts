@@ -107,10 +107,8 @@ export class FakeCluster {
   }
 
   #line(connection: FakeConnection, line: string): void {
-    const hello = /^hello\|([\w-]{22,64})\|(\d+)$/.exec(line);
+    const hello = /^hello\|([\w-]{22,64})\|(\d+)(?:\|device)?$/.exec(line);
     if (hello !== null) return this.#hello(connection, hello[1] ?? '', Number(hello[2]));
-    // Like a node from before devices existed.
-    if (/^hello\|.*\|device$/.test(line)) return void (connection.output += '!hello|invalid|No devices\n');
     if (/^(?:agent|credit|expect|replaces)\|/.test(line)) return;
 
     const [, digits, command = ''] = /^#(\d+)\|(.*)$/.exec(line) ?? [];

@@ -59,12 +59,10 @@ it('an edit is not sent if its lookup is refused', () => {
   expect([sent(), refusals]).toEqual([[], ['denied']]);
 });
 
-it("an edit keeps the file that ends the message's text if the node does not know the lookup", () => {
-  const { sent, answer } = sessionWith(pendingEdit(7, 'final'));
-  sent();
-  answer(1, 'invalid');
-  expect(sent()).toEqual(['#2|show|7']);
+it("an edit from an older state file keeps the file that ends the message's text", () => {
+  const { sent, answer } = sessionWith('edt-|7|final');
+  expect(sent()).toEqual(['#1|show|7']);
 
-  answer(2, 'ok', `7|#den|ann|2026-12-30T03:12:05.000Z|text|0|draft http://192.0.2.11:8001${ADDRESS}`);
-  expect(sent()).toEqual([`#3|edit|7|final ${ADDRESS}`]);
+  answer(1, 'ok', `7|#den|ann|2026-12-30T03:12:05.000Z|text|0|draft http://192.0.2.11:8001${ADDRESS}`);
+  expect(sent()).toEqual([`#2|edit|7|final ${ADDRESS}`]);
 });

@@ -120,7 +120,7 @@ describe('a client that pipelines queries', () => {
     sentBy(client);
 
     reply(client, '#2|busy|');
-    expect(client.wire!.toNode).toMatch(/^hello\|.*\|4\n$/);
+    expect(client.wire!.toNode).toMatch(/^hello\|.*\|4\|device\n$/);
   });
 
   it.each<[string, (client: DrivenClient) => void]>([

@@ -82,7 +82,7 @@ export class DisplayNames {
       await request('who|on');
     }
 
-    // Loads the account's profile. An older cluster rejects this request.
+    // Loads the account's profile.
     const reply = await request(`people|@${name}`);
     clearTimeout(timer);
 

@@ -15,7 +15,7 @@ import {
   type SlashCommand,
 } from '../../chat/rules/slash-command.ts';
 import { commandWordOf } from '../../chat/schema/line.ts';
-import { NEWEST, VERSION_WITH } from '../../chat/version-table.ts';
+import { NEWEST } from '../../chat/version-table.ts';
 import { namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -50,24 +50,18 @@ const LOCAL_COMMANDS: readonly SlashCommand<LocalAction>[] = [
 
 const ALIASES: Readonly<Record<string, string>> = { '/exit': '/quit', '/bye': '/quit' };
 
-export interface KnownForm extends SlashCommand<TerminalAction | LocalAction> {
-  /**
-   * The version of the cluster's chat rules that introduced the command. Version 1 has no rooms and no
-   * history.
-   */
-  readonly sinceVersion: number;
-}
+export type KnownForm = SlashCommand<TerminalAction | LocalAction>;
 
 /**
  * All slash commands, in declaration order. Most are declared together with the protocol command that they
  * send.
  */
 const FORMS: readonly KnownForm[] = [
-  ...PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol }) =>
-    slashCommandsOf(protocol.slashCommand).map((it) => ({ sinceVersion, ...it })),
+  ...PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST).flatMap(({ protocol }) =>
+    slashCommandsOf(protocol.slashCommand),
   ),
-  ...LOCAL_COMMANDS.map((it) => ({ ...it, sinceVersion: VERSION_WITH.accounts })),
-].filter(({ sinceVersion }) => sinceVersion <= NEWEST);
+  ...LOCAL_COMMANDS,
+];
 
 /** Returns the command word, such as `/invite` for `/invite NAME`. */
 const verbOf = ({ usage }: Pick<SlashCommand, 'usage'>): string => usage.split(' ', 1)[0] ?? '';
@@ -85,16 +79,6 @@ export function findForm(verb: string, rest: string): KnownForm | undefined {
   const isRoomTyped = rest.startsWith('#');
   return forms.find((form) => takesRoom(form) === isRoomTyped) ?? forms[0];
 }
-
-const CONVERSATION_COMMANDS: ReadonlySet<string> = new Set(
-  PROTOCOL_REQUESTS.filter(
-    ({ sinceVersion, protocol }) =>
-      sinceVersion >= VERSION_WITH.conversations && protocol.scope === 'conversations',
-  ).map(({ protocol }) => commandWordOf(protocol.syntax)),
-);
-
-/** Whether this protocol line needs a cluster with rooms and history. */
-export const isAboutConversations = (line: string): boolean => CONVERSATION_COMMANDS.has(commandWordOf(line));
 
 /** For each protocol command that ends in free text, the index of that field. */
 const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
@@ -128,14 +112,8 @@ const HELP_FOOTER = 'Tab completes names. Pasted text is sent as one message. //
 /**
  * Builds a help page from the command declarations, in lines of up to 78 columns. It ends with a summary of
  * the other pages.
- * @param as the kind of client, which is `program` if the cluster supports neither rooms nor history.
  */
-export function helpFor(as: 'program' | 'device', requestedPage = ''): string {
-  if (as === 'program') {
-    const forms = FORMS.filter(({ sinceVersion }) => sinceVersion < VERSION_WITH.conversations);
-    return [...forms.map(helpLine), '', HELP_FOOTER].join('\n');
-  }
-
+export function helpFor(requestedPage = ''): string {
   const page = HELP_PAGES.find((it) => it === requestedPage.toLowerCase()) ?? 'talk';
   const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...pageSummary(it)]);
   return [...FORMS.filter((it) => it.helpPage === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');

@@ -344,7 +344,7 @@ class InteractiveChat {
   #showMessage(message: PushedMessage): void {
     if (isConversationLine(message)) return this.#receiveLine(message);
 
-    // A cluster without rooms sends only plain direct messages.
+    // A client that is not a device gets only plain direct messages.
     const { dim } = this.#terminal;
     this.#keyboard.print(`${dim(formatMessageTime(message))} ${formatMessage(message)}`);
   }

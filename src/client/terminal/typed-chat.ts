@@ -2,8 +2,8 @@
  * Executes what is typed in the terminal chat. `readTypedLine` parses the input, and `TypedChat` sends the
  * resulting protocol commands and prints their replies.
  *
- * The input comes from a person or a script (`output.mode`). The client is a `device` if the cluster supports
- * rooms and history, and else a `program`. A conversation's "lines" are its messages and events, and its
+ * The input comes from a person or a script (`output.mode`). The client is a `device`, unless its state file
+ * is a `program`'s. A conversation's "lines" are its messages and events, and its
  * "read mark" is the last line that the account has read.
  */
 
@@ -23,7 +23,7 @@ import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
 import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
 import { requestWithCode, signInAdvice } from './second-factor.ts';
-import { escapeTextField, helpFor, isAboutConversations } from './slash-commands.ts';
+import { escapeTextField, helpFor } from './slash-commands.ts';
 import {
   isAnswered,
   formatGuestNotice,
@@ -146,9 +146,7 @@ export class TypedChat {
       case 'nothing':
         return 'answered';
       case 'help':
-        this.#output.print(
-          helpFor(this.#output.mode === 'script' ? 'device' : (this.#client.as ?? 'program'), parsed.page),
-        );
+        this.#output.print(helpFor(parsed.page));
         return 'answered';
       case 'quit':
         return 'quit';
@@ -225,7 +223,7 @@ export class TypedChat {
     if (name?.startsWith('#') !== true || this.#output.mode !== 'person' || this.#client.as !== 'device')
       return;
 
-    // An older cluster may refuse this query, and the user may open another conversation meanwhile.
+    // The user may open another conversation meanwhile.
     const reply = await this.#request(`rooms|${name}`);
     const [fields] = reply?.code === 'ok' ? reply.lines : [];
     if (fields === undefined || !isSameName(name, this.currentConversation)) return;
@@ -485,7 +483,7 @@ export class TypedChat {
     return outcome;
   }
 
-  /** Joins the default rooms for new users. An older cluster rejects the `welcome` command. */
+  /** Joins the default rooms for new users. */
   async #welcome(): Promise<void> {
     if ((await this.#request('welcome'))?.code !== 'ok') return;
 
@@ -571,10 +569,6 @@ export class TypedChat {
    * command: the user's last message, and the open conversation.
    */
   async #send(line: string, show: 'reply' | 'delivery'): Promise<LineOutcome> {
-    if (this.#output.mode === 'person' && this.#client.as === 'program' && isAboutConversations(line)) {
-      this.#output.printError('This cluster has no rooms and no history.');
-      return 'not-sent';
-    }
     const reply = await this.#requestEscaped(line);
     if (reply !== null) this.conversations.recordSent(sentId(reply));
     this.#updateLastSent(line, reply);

@@ -158,8 +158,8 @@ describe('command declarations', () => {
 
     // The terminal client completes the command, lists it in its help, and shows its usage on its help page.
     expect(SLASH_WORDS).toContain(verb);
-    expect(helpFor('device')).toMatch(new RegExp(`${verb}\\b`));
-    expect(helpFor('device', helpPage)).toContain(usage);
+    expect(helpFor()).toMatch(new RegExp(`${verb}\\b`));
+    expect(helpFor(helpPage)).toContain(usage);
   });
 
   it('add only line kinds that the client library, the page and the docs know', () => {
