@@ -70,8 +70,6 @@ export function buildProgram(
     // Suggest `help`, because npx consumes a --help that directly follows the program's name.
     .showHelpAfterError(rewriteCommands('(for usage, run npx --no conclave help)'));
 
-  const newestRules = release?.rules.length ?? NEWEST;
-
   // Subcommands inherit exitOverride when they are created, so it must be set first.
   addStartCommands(program, finish, release);
   addDiagnosisCommands(program, finish);
@@ -79,10 +77,10 @@ export function buildProgram(
   addMachineCommands(program, finish);
   addClusterCommands(program, finish);
   addBackupCommands(program, finish);
-  addImportExport(program, finish, newestRules);
+  addImportExport(program, finish);
   addKeysCommands(program, finish);
 
-  const supported = offeredCommands(operatorCommands, newestRules);
+  const supported = offeredCommands(operatorCommands, release?.rules.length ?? NEWEST);
   addPeople(program, finish, withAdminOptions, supported);
   addMessages(program, finish, withAdminOptions);
 

@@ -139,8 +139,7 @@ export const locationArguments = (config: ClusterConfig, { data }: { readonly da
  * not installed.
  */
 const NPX_COMMAND = 'npx --no conclave';
-/** Matches the command in messages. Nodes of earlier releases write it without `--no`. */
-const NPX_PATTERN = /npx (?:--no )?conclave\b/g;
+const NPX_PATTERN = /npx --no conclave\b/g;
 /** Matches text that is safe inside a JSON string, such as a log line. */
 const JSON_SAFE_TEXT = /^[^"\\\p{C}]+$/u;
 

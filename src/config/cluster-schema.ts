@@ -86,10 +86,7 @@ export const HideClusterSchema = withScope('reload', z.boolean({ error: 'must be
     'If true, the node refuses /status, /metrics, /settings, /limits, /cluster and /events through a proxy and on its https port. Direct requests to its http port still work. conclave init sets it.',
   );
 
-/**
- * Not a shared setting, because a node of 1.1 would report that one as set, and still ignore it. Such a node
- * refuses a file with this key instead.
- */
+/** Not a shared setting, because nodes of 1.2.0 take it only from their files. */
 export const StrictPasswordsSchema = withScope('reload', z.boolean({ error: 'must be true or false' }))
   .optional()
   .describe(

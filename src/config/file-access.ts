@@ -8,7 +8,7 @@ export const FileAccessSchema = z
   .enum(['link', 'login'], { error: 'must be link or login' })
   .default('link')
   .describe(
-    'What a download needs. With link, anybody who has the URL of a file can open it. With login, a current login must sign the URL. Profile pictures stay public. Needs version 10 of the rules.',
+    'What a download needs. With link, anybody who has the URL of a file can open it. With login, a current login must sign the URL. Profile pictures stay public.',
   );
 
 export const REQUIRE_FILE_LOGIN = `npx --no conclave settings ${FILE_ACCESS}=login openAccounts=nowhere`;

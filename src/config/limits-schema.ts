@@ -8,7 +8,7 @@
  *    `withScope` gives any other schema a scope. Reloading and `conclave settings` follow from the scope. If
  *    that is `restart`, end the description with "A change needs a restart."
  * 2. Unlike the example, end it with `.optional()`, not `.default()`, and name its default in the
- *    description. Joining nodes copy the settings, defaults included, and version 0.3.0 rejects unknown keys.
+ *    description. Joining nodes copy the settings, defaults included, and an older one rejects unknown keys.
  * 3. Apply the default where you read it, and don't cache the value, because it can change. For the pipe
  *    service, add it to `PipeOptions` and `DEFAULT_PIPE_OPTIONS` (`transport/pipe/pipe-context.ts`), and to
  *    `pipeOptions` (`node/settings/settings.ts`). Elsewhere, read it from `SettingsFile.inForce`.
@@ -78,7 +78,7 @@ export const CONNECTIONS_PER_ADDRESS = 1_000;
 
 /**
  * The default history limits of a new cluster. They are so high that in practice only memory limits the
- * history. Nodes of version 0.5 reject higher values when they join.
+ * history.
  */
 export const KEEP_HISTORY = {
   historyDays: 36_500,
@@ -171,7 +171,7 @@ const conversationLimits = {
   whenFull: withScope(
     'new-cluster',
     whenFullSchema(
-      'Whether a full chat refuses new messages and files, or deletes the oldest. The default is delete-oldest. Needs version 9 of the rules. Applies only to new clusters; change it later with conclave limits.',
+      'Whether a full chat refuses new messages and files, or deletes the oldest. The default is delete-oldest. Applies only to new clusters; change it later with conclave limits.',
     ),
   ).optional(),
 };
@@ -375,7 +375,6 @@ export const AbuseLimitsSchema = z
     trustedProxies: withScope('shared', ProxyListSchema.default([])).describe(
       'Your proxies in front of the pipe ports, such as HAProxy for TLS. Each must use the PROXY protocol (send-proxy), so that limits and logs see client addresses.',
     ),
-    // No default, because joining nodes of 0.3.0 copy the cluster's settings and reject unknown keys.
     httpProxies: withScope('shared', ProxyListSchema.optional()).describe(
       "Your reverse proxies in front of the http ports, such as Caddy or nginx. Each must set X-Forwarded-For, so that limits and logs see client addresses. A proxy on the node's own machine is trusted automatically.",
     ),

@@ -1,8 +1,7 @@
 /*
  * Shared settings are those that all nodes must agree on: public URLs, where accounts need no password
- * (`openAccounts`), limits for clients, and the abuse limits (the key `strangers`). Once the cluster runs
- * version 6 of the chat's rules, it stores them in the Raft log, and their keys in the configuration files
- * matter only to a new or restored cluster.
+ * (`openAccounts`), limits for clients, and the abuse limits (the key `strangers`). The cluster stores them
+ * in the Raft log, so their keys in the configuration files matter only to a new or restored cluster.
  *
  * This file names, parses and validates them for `conclave settings`, applies them over a file's
  * configuration, and reports the keys of a file that no longer have an effect.

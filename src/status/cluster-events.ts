@@ -121,8 +121,8 @@ export interface Sample {
   /** Messages sent to peers since the previous sample, except election messages. */
   readonly sent: readonly StreamTraffic[];
   readonly meters: StreamMeters;
-  /** Attached files. Release 0.4.0 omits this. */
-  readonly files?: FilesStatus;
+  /** Attached files. */
+  readonly files: FilesStatus;
 }
 
 export interface StreamEntry {
@@ -182,12 +182,9 @@ export interface FilesStatus {
   readonly bytes: number;
   /** Files that are not on the disk of this node, or whose copy there is known to be damaged. */
   readonly missing: number;
-  /** The limit for all files together. */
+  /** The limit for all files together. A starting node omits this and the following fields. */
   readonly mostBytes?: number;
-  /**
-   * Missing files that were sent over a minute ago, and that another node may have. Release 0.4.0 omits this
-   * and the following fields.
-   */
+  /** Missing files that were sent over a minute ago, and that another node may have. */
   readonly overdue?: number;
   /** Missing files of which no other node has an intact copy either. */
   readonly lost?: number;

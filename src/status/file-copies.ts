@@ -11,8 +11,7 @@ import type { FilesStatus } from './cluster-events.ts';
 interface RunningNode {
   readonly node: string;
   readonly appliedIndex: number;
-  /** Null if the node does not report it. */
-  readonly files: FilesStatus | null;
+  readonly files: FilesStatus;
 }
 
 /** One node's counts of files. */
@@ -37,9 +36,7 @@ export interface Copies {
  * older files. That node may have lost its disk, and may have been part of that majority.
  */
 export function assessCopies(nodes: readonly RunningNode[]): Copies {
-  const reports = nodes.flatMap(({ node, appliedIndex, files }): Report[] =>
-    files === null ? [] : [{ node, appliedIndex, ...files }],
-  );
+  const reports = nodes.map(({ node, appliedIndex, files }): Report => ({ node, appliedIndex, ...files }));
   if (reports.every(({ count }) => count === 0)) return { spare: null, lacking: [], lost: 0 };
 
   const lost = countLost(reports);
@@ -74,7 +71,7 @@ function findLacking(reports: readonly Report[], lost: number): Copies['lacking'
 
   // Nothing counts as lacking while all nodes have caught up, and miss only files that are recent or lost. A
   // node's own `overdue` leaves out the files that it considers lost, so the two add up to its old missing
-  // files. A release that does not report `overdue` has all its missing files counted as old.
+  // files.
   const isSettled = reports.every((report) => {
     const { missing, overdue = missing, lost: lostHere = 0 } = report;
     const missingAndOld = Math.min(missing, overdue + lostHere);

@@ -14,7 +14,7 @@ export interface NodeStatus {
   readonly node: string;
   /** Version of the program. */
   readonly version: string;
-  /** The Node.js version. Only operators receive it, and earlier releases omit it. */
+  /** The Node.js version. Only operators receive it. */
   readonly nodeJs?: string;
   readonly pid: number;
   /** The systemd unit that runs it, if there is one: `conclave@n1.service`. */
@@ -23,8 +23,8 @@ export interface NodeStatus {
   readonly startedAt: string;
   /** The time that this node stamps on messages, ISO 8601. It is the median of the cluster's clocks. */
   readonly time: string;
-  /** False while `time` may be wrong: after a jump, and until the node has caught up. 1.1 omits it. */
-  readonly isDateSettled?: boolean;
+  /** False while `time` may be wrong: after a jump, and until the node has caught up. */
+  readonly isDateSettled: boolean;
   /** Nodes whose clocks are far from `time`. `aheadMs` is negative for a clock that is behind. */
   readonly wrongClocks: readonly { readonly node: string; readonly aheadMs: number }[];
   /** 32 hex digits; null while there is no cluster yet. */
@@ -75,8 +75,8 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
   /** Open connections of chat clients. */
   readonly connections: number;
-  /** How many of the connections are IRC clients. Absent on older nodes. */
-  readonly ircConnections?: number;
+  /** How many of the connections are IRC clients. */
+  readonly ircConnections: number;
   readonly accounts: number;
   readonly messages: number;
   /**
@@ -86,9 +86,8 @@ export interface NodeStatus {
   readonly room: { readonly usedBytes: number; readonly limitBytes: number };
   /**
    * The memory of this node's indexes and caches, which `room` does not count, and the sum of their bounds.
-   * Earlier releases omit it.
    */
-  readonly caches?: { readonly usedBytes: number; readonly limitBytes: number };
+  readonly caches: { readonly usedBytes: number; readonly limitBytes: number };
   /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
   /**
@@ -104,51 +103,48 @@ export interface NodeStatus {
   readonly waitingFor: string | null;
   /** Files in its data folder that were set aside during a repair, and may be removed by hand. */
   readonly setAside: { readonly files: number; readonly bytes: number };
-  /** The state of the cluster's secret; null if it has none. Earlier releases omit it. */
-  readonly keys?: KeysStatus | null;
-  /** Disk space; null if unknown. Earlier releases omit this field, and all optional fields below it. */
-  readonly disk?: DiskStatus | null;
+  /** The state of the cluster's secret; null if it has none. */
+  readonly keys: KeysStatus | null;
+  /** Disk space; null if unknown. */
+  readonly disk: DiskStatus | null;
   /**
    * The 99th percentile of the time to store a batch of entries, over the last minutes. Null if there were
    * too few batches.
    */
-  readonly slowSyncMs?: number | null;
+  readonly slowSyncMs: number | null;
   /** When the certificate for clients expires, ISO 8601. Null if the node has none. */
-  readonly certificateEndsAt?: string | null;
+  readonly certificateEndsAt: string | null;
   /** Why clients may reject that certificate, depending on the authorities that they trust. */
-  readonly certificateDoubt?: string | null;
+  readonly certificateDoubt: string | null;
   /**
    * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.
    */
-  readonly openFiles?: { readonly limit: number | null; readonly clients: number };
+  readonly openFiles: { readonly limit: number | null; readonly clients: number };
   /** Present while no operator has turned push notifications on or off. */
   readonly pushUndecided?: true;
   /** When this node last sent a complete backup, ISO 8601. Null if it has no record of one. */
-  readonly backupAt?: string | null;
-  /** When the record of backups begins, ISO 8601. In earlier releases it begins when the process starts. */
-  readonly backupsKnownSince?: string;
+  readonly backupAt: string | null;
+  /** When the record of backups begins, ISO 8601. */
+  readonly backupsKnownSince: string;
   /** The last nightly backup on this node's machine. Null if none has run there. */
-  readonly nightlyBackup?: NightlyBackupStatus | null;
+  readonly nightlyBackup: NightlyBackupStatus | null;
   /** Whether a disk is mounted at the node's own folder, where `restore` and `recover` cannot work. */
-  readonly folderIsMountPoint?: boolean;
-  readonly files?: FilesStatus;
+  readonly folderIsMountPoint: boolean;
+  readonly files: FilesStatus;
   /** The process's heap limit, and the largest chat that fits into it. */
-  readonly heap?: { readonly limitBytes: number; readonly maxChatBytes: number };
+  readonly heap: { readonly limitBytes: number; readonly maxChatBytes: number };
   /** Whether `versions` may be about to rise by itself, because the node or its cluster has just started. */
-  readonly isStarting?: boolean;
-  /**
-   * On the leader, the members that stay until their files are copied. Releases before 0.7.1 omit this, and
-   * do not wait for files.
-   */
-  readonly postponedRemovals?: readonly PostponedRemoval[];
+  readonly isStarting: boolean;
+  /** On the leader, the members that stay until their files are copied. */
+  readonly postponedRemovals: readonly PostponedRemoval[];
   /** Null before the cluster has conversations. */
-  readonly history?: HistoryStatus | null;
-  /** What a full chat does. Null or absent before version 9 of the rules, when it always deletes. */
-  readonly whenFull?: WhenFull | null;
-  /** How much of each limit is in use. Earlier releases omit this. */
-  readonly limitUsage?: readonly LimitUsage[];
-  /** Settings in the configuration file that take effect at the next restart. Earlier releases omit this. */
-  readonly waitingSettings?: readonly WaitingSetting[];
+  readonly history: HistoryStatus | null;
+  /** What a full chat does. Null while the node has not yet applied version 9 of the rules. */
+  readonly whenFull: WhenFull | null;
+  /** How much of each limit is in use. */
+  readonly limitUsage: readonly LimitUsage[];
+  /** Settings in the configuration file that take effect at the next restart. */
+  readonly waitingSettings: readonly WaitingSetting[];
   /** Warnings for the operator, one sentence each. */
   readonly alarms: readonly string[];
 }
@@ -191,9 +187,9 @@ export interface HistoryStatus extends HistoryStats {
   readonly unpreparedBytes: number;
   /**
    * At most how many lines the index of Activity lacks, for example after a start. It is 0 once requests need
-   * not wait for the index. Releases up to 0.7 omit this.
+   * not wait for the index.
    */
-  readonly unindexedLines?: number;
+  readonly unindexedLines: number;
   /** Reads of the file since the start. `blockingReads` counts those that blocked the event loop. */
   readonly reads: number;
   readonly blockingReads: number;

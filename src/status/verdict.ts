@@ -55,7 +55,7 @@ export const countSpareNodes = (spareVotes: number, copies: { readonly spare: nu
 export interface ProgressReport extends RoleReport {
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  readonly files?: FilesStatus;
+  readonly files: FilesStatus;
   /** Only `/status` has this. */
   readonly diskFull?: boolean;
 }
@@ -75,7 +75,7 @@ export function survivesKill(voters: readonly ProgressReport[], voterCount: numb
   const ready = followersOf(leader, voters).filter(
     ({ appliedIndex, files, diskFull }) =>
       leader.commitIndex - appliedIndex <= MAX_LAG_ENTRIES &&
-      files?.isCatchingUp !== true &&
+      files.isCatchingUp !== true &&
       diskFull !== true,
   );
   return countSpareVotes(ready.length, voterCount) > 0;

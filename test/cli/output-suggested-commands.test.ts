@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { rewriteCommands, configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
+import { configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
 
 const INSTALLED = '/srv/node_modules/conclave';
 const BIN_LINK = '/srv/node_modules/.bin/conclave';
@@ -66,10 +66,6 @@ it.each<[string, string, string, string, NodeJS.ProcessEnv, string]>([
     expect(ownCommand(script, folder, environment, program)).toBe(command);
   },
 );
-
-it('adds --no to npx commands suggested by older nodes, so that npx downloads nothing', () => {
-  expect(rewriteCommands('run npx conclave upgrade')).toBe(`run ${NPX} upgrade`);
-});
 
 it('prefixes suggested commands with CONCLAVE_CONFIG if --config chose another file', () => {
   expect(configVariable(['status', '--config', 'a b.json'], '/srv')).toBe("CONCLAVE_CONFIG='./a b.json' ");

@@ -37,7 +37,7 @@ describe('saveJoined and loadJoined', () => {
     expect(settingsOf(saved)).toEqual(settings);
   });
 
-  it('passes no whenFull on to joining nodes, because earlier releases reject it', () => {
+  it('passes no whenFull on to joining nodes, because it applies only to a new cluster', () => {
     const settings = SettingsSchema.parse({ limits: { whenFull: 'refuse' } });
     const config = saveJoined({ dataDir, self: n4, nodes, settings });
     expect(comparedSettings(config).limits).not.toHaveProperty('whenFull');

@@ -48,7 +48,7 @@ describe('conclave doctor --bundle', () => {
     // A webhook receives a body that is not valid JSON, which a node might quote in its log.
     const hook =
       /\/hooks\/([\w-]+)/.exec(
-        await conclave.quietly(cluster, 'people', 'hook', 'PLANTED-room', 'PLANTED-hook'),
+        await conclave.quietly(cluster, 'webhooks', 'create', 'PLANTED-room', 'PLANTED-hook'),
       )?.[1] ?? '';
     await fetch(`http://${formatAddress(cluster.node('n1').http)}/hooks/${hook}`, {
       method: 'POST',
@@ -57,7 +57,9 @@ describe('conclave doctor --bundle', () => {
     // The webhook's code and the one-time password from the reset are secrets too.
     secrets.push(
       hook,
-      /\w{4}-\w{4}-\w{4}/.exec(await conclave.quietly(cluster, 'people', 'reset', 'PLANTEDann'))?.[0] ?? '',
+      /\w{4}-\w{4}-\w{4}/.exec(
+        await conclave.quietly(cluster, 'users', 'reset-password', 'PLANTEDann'),
+      )?.[0] ?? '',
     );
   });
 
@@ -84,18 +86,18 @@ describe('conclave doctor --bundle', () => {
     expect(recordings.map(({ server }) => nodeOf(server)).toSorted()).toEqual(['n1', 'n1', 'n2', 'n3']);
   });
 
-  it('people ban points out an operator key that is named like the banned account', async () => {
+  it('users ban points out an operator key that is named like the banned account', async () => {
     await conclave.quietly(cluster, 'keys', 'add', 'bob-laptop');
     secrets.push(
       (JSON.parse(readFileSync(join(cluster.folder, 'bob-laptop.key.json'), 'utf8')) as { key: string }).key,
     );
-    await conclave.quietly(cluster, 'people', 'add', 'Bob');
+    await conclave.quietly(cluster, 'users', 'create', 'Bob');
     await until('the output of ban names the key', async () =>
-      (await conclave.quietly(cluster, 'people', 'ban', 'bob', 'PLANTED reason')).includes(
+      (await conclave.quietly(cluster, 'users', 'ban', 'bob', 'PLANTED reason')).includes(
         'keys revoke bob-laptop',
       ),
     );
-    expect(await conclave.quietly(cluster, 'people', 'ban', 'PLANTEDann')).not.toContain('revoke');
+    expect(await conclave.quietly(cluster, 'users', 'ban', 'PLANTEDann')).not.toContain('revoke');
   });
 
   it('contains the logs of stopped local nodes, from their folders or the systemd journal', async () => {

@@ -68,7 +68,7 @@ describe("a server that poses as a node without the cluster's secret", () => {
     'limits',
     'snapshot',
     'transfer',
-    'people list',
+    'users list',
     'backup chat.backup',
     'secret finish',
     'bench --seconds 1',

@@ -2,7 +2,7 @@
  * Tests incoming webhooks and Web Push on one shared cluster. `PushService` is a fake push service that
  * collects the notifications in `notices`. `phone` stands for a subscribed browser, and can decrypt them.
  *
- * `conclave people` is the operator's command for accounts, webhooks (`hook`, `hooks`) and push settings. ann
+ * `conclave users`, `webhooks` and `push` are the operator's commands for accounts and those features. ann
  * owns #ops, and stays online at n1.
  */
 
@@ -56,7 +56,7 @@ const httpOf = (id: string): string => formatAddress(cluster.node(id).http);
 
 /** Creates a webhook in #ops, and returns its URL path. */
 const createWebhook = async (name: string): Promise<string> =>
-  /\/hooks\/[\w-]+/.exec(await conclave.quietly(cluster, 'people', 'hook', 'ops', name))?.[0] ??
+  /\/hooks\/[\w-]+/.exec(await conclave.quietly(cluster, 'webhooks', 'create', 'ops', name))?.[0] ??
   'there is none';
 
 const post = (path: string, body: string, id = 'n2'): Promise<Response> =>
@@ -70,7 +70,7 @@ describe('webhooks', () => {
       expect([reply.status, await reply.text()]).toEqual([200, 'ok']);
       expect(await untilAnnReceives(id)).toBe(`backup-bot in #ops: no backup of ${id}`);
     }
-    expect(await conclave.quietly(cluster, 'people', 'hooks')).toMatch(/^#ops +backup +\S+/m);
+    expect(await conclave.quietly(cluster, 'webhooks', 'list')).toMatch(/^#ops +backup +\S+/m);
   });
 
   it('are reported as ownerless after their creator is banned, until they are replaced', async () => {
@@ -81,7 +81,7 @@ describe('webhooks', () => {
     await bob.ask('hook|#build|ci|bob-knows-this-code');
     await ann.ask('join|#build');
 
-    expect(await conclave.quietly(cluster, 'people', 'ban', 'bob')).toContain(
+    expect(await conclave.quietly(cluster, 'users', 'ban', 'bob')).toContain(
       'conclave.js webhooks create build ci',
     );
     const stdout = await conclave.report(cluster, 'doctor');
@@ -89,7 +89,7 @@ describe('webhooks', () => {
     expect(stdout).toContain('is banned, deleted or no longer in the room');
 
     // Creating it again replaces its code, so the one that bob knows stops working.
-    await conclave.quietly(cluster, 'people', 'hook', 'build', 'ci');
+    await conclave.quietly(cluster, 'webhooks', 'create', 'build', 'ci');
     expect((await post('/hooks/bob-knows-this-code', 'x')).status).toBe(404);
     expect(await conclave.report(cluster, 'doctor')).not.toContain('has no owner');
   });
@@ -190,8 +190,8 @@ describe('push notifications', () => {
   const phone = new Browser();
 
   it('are lost if their node dies before sending them, but the message stays unread', async () => {
-    await conclave.quietly(cluster, 'people', 'push', 'on');
-    await conclave.quietly(cluster, 'people', 'push-services', service.name);
+    await conclave.quietly(cluster, 'push', 'on');
+    await conclave.quietly(cluster, 'push', 'services', service.name);
     const rob = await cluster.connect('n2');
     await rob.ask('1|rob');
     const subscribe = `push|${service.addressOf('rob')}|${phone.key}|${phone.auth}`;
@@ -222,8 +222,8 @@ describe('push notifications', () => {
 
   it('stay off after a restore, like webhooks, until an operator turns them on', async () => {
     // Besides the webhook `nightly`, the backup has one whose bot an operator banned.
-    await conclave.quietly(cluster, 'people', 'hook', 'ops', 'banned');
-    await conclave.quietly(cluster, 'people', 'ban', 'banned-bot', 'too loud');
+    await conclave.quietly(cluster, 'webhooks', 'create', 'ops', 'banned');
+    await conclave.quietly(cluster, 'users', 'ban', 'banned-bot', 'too loud');
     const path = await createWebhook('nightly');
     const backup = join(cluster.folder, 'night.backup');
     await conclave.quietly(cluster, 'backup', backup);
@@ -248,12 +248,10 @@ describe('push notifications', () => {
       };
       expect(await postToRestored()).toEqual([503, expect.stringContaining('restored from a backup')]);
 
-      expect(await conclave.quietly(restored, 'people', 'hooks', 'on')).toContain(
-        'banned-bot is still banned',
-      );
+      expect(await conclave.quietly(restored, 'webhooks', 'on')).toContain('banned-bot is still banned');
       expect(await postToRestored()).toEqual([200, 'ok']);
 
-      await conclave.quietly(restored, 'people', 'push', 'on');
+      await conclave.quietly(restored, 'push', 'on');
       expect(await conclave.quietly(restored, 'status')).not.toContain('rehearsal');
 
       // The restore has dropped the subscription, so rob's page renews it at his next login.
@@ -273,9 +271,9 @@ describe('push notifications', () => {
       expect(JSON.stringify(payloads())).not.toContain('a rehearsal');
 
       // Webhooks that an operator turns off get another status than those paused by a restore.
-      await conclave.quietly(restored, 'people', 'hooks', 'off');
+      await conclave.quietly(restored, 'webhooks', 'off');
       expect((await postToRestored())[0]).toBe(403);
-      expect(await conclave.quietly(restored, 'people', 'hooks')).toMatch(
+      expect(await conclave.quietly(restored, 'webhooks', 'list')).toMatch(
         /nightly .* disabled: webhooks are off/,
       );
     } finally {

@@ -22,7 +22,7 @@ const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
   'limits',
   'members',
   'messages',
-  'people',
+  'push',
   'recover',
   'replay',
   'restore',

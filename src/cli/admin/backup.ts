@@ -80,7 +80,7 @@ export async function saveBackup(
   }
 
   if (notFetched.length === 0) {
-    await downloads.confirm(snapshot);
+    await downloads.confirm();
     report(draft, snapshot);
   }
   for (const sentence of describeLost(draft.lost))

@@ -12,15 +12,7 @@
  * 4. Build a longer text in a pure function such as `renderMembers`, and test that without a cluster.
  * 5. Run `npm run reference`, and add the subcommand to CHANGELOG.md.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
-import { isShared } from '../../config/shared-settings.ts';
-import {
-  differentSettings,
-  movedSettings,
-  settingsOfNodes,
-  type SettingsReport,
-} from '../diagnose/compare-settings.ts';
 import {
   CliError,
   EXIT,
@@ -31,7 +23,7 @@ import {
   printLines,
   type Colours,
 } from '../output.ts';
-import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
+import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest, runRequest, noNodeReason } from '../api/admin-request.ts';
 import { historyReport } from '../diagnose/history.ts';
@@ -134,50 +126,15 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 
 /**
  * `conclave upgrade`: switches the cluster to the newest data format that all its nodes can read. This cannot
- * be undone. Settings that all nodes share then move from their configuration files into the replicated log,
- * so the command compares them first and reports them afterwards.
+ * be undone.
  */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
-  // Null stands for no local configuration, so the nodes' addresses come from the cluster alone.
-  const before = await settingsOfNodes(await queryCluster(options), null);
-  refuseDifferentSettings(before);
-
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
 
-  const cluster = await queryCluster(options);
-  await untilSettingsShared(cluster);
-  for (const line of movedSettings(before, await settingsOfNodes(cluster, null))) printLines(line);
-  for (const line of historyReport(cluster.answers, 'deletions')) printLines(line);
+  const { answers } = await queryCluster(options);
+  for (const line of historyReport(answers, 'deletions')) printLines(line);
   return exitCode;
-}
-
-const SHARE_POLL_MS = 100;
-const SHARE_TIMEOUT_MS = 5_000;
-
-/**
- * Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as
- * the next command.
- */
-async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
-  // A node's report has the key `shared` once the node has applied that entry.
-  const hasShared = ({ settings }: SettingsReport): boolean => Object.hasOwn(Object(settings), 'shared');
-  const endMs = performance.now() + SHARE_TIMEOUT_MS;
-  while (performance.now() < endMs && !(await settingsOfNodes(cluster, null)).every(hasShared))
-    await sleep(SHARE_POLL_MS);
-}
-
-/**
- * Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which
- * must not change another node's behaviour.
- */
-function refuseDifferentSettings(reports: readonly SettingsReport[]): void {
-  // No statuses are passed, so that a setting counts even if it only waits for a node's restart.
-  const different = differentSettings(reports, [], isShared);
-  if (different.length > 0)
-    throw new CliError(
-      `nothing was done, because the cluster stores these settings after the upgrade, and the files disagree.\n${different.join('\n')}`,
-    );
 }
 
 /**

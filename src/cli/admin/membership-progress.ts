@@ -171,7 +171,7 @@ export function removalStage(id: string, cluster: ClusterAnswers): Stage {
   if (leader === null) return waitingForLeader(cluster);
 
   // The leader lists a removal as postponed while it waits for files. Its counts are null until it has them.
-  const removal = leader.postponedRemovals?.find(({ node }) => node === id);
+  const removal = leader.postponedRemovals.find(({ node }) => node === id);
   if (removal === undefined) {
     const cause = `${id} is still a member (${judgeCluster(cluster.answers).line})`;
     return { kind: 'removal', text: `Removing ${id}`, cause };
@@ -218,7 +218,7 @@ export function admissionSummary(
 
   // The node may lack files although the removal was safe, because a majority has them without it.
   // Files that no node has (`lost`) can never be copied, so they do not count.
-  const missing = runningNodes(cluster).find(({ node }) => node === id)?.files?.missing ?? 0;
+  const missing = runningNodes(cluster).find(({ node }) => node === id)?.files.missing ?? 0;
   const lacking = missing - copies.lost;
   const stillCopying = `${id} still lacks ${filesText(lacking)}. Do not replace a disk until conclave status shows that they are copied.`;
 

@@ -71,12 +71,9 @@ export interface Present {
 /** A clock that is ahead by less than this expires no backup a night early. */
 const MAX_LEAD_MS = 0.25 * DAY_MS;
 
-/** Whether a node confirms this machine's date. One of a release that reports no time does. */
+/** Whether a node confirms this machine's date. */
 export const isDateConfirmed = (statuses: readonly NodeStatus[], nowMs: number): boolean =>
-  statuses.some(
-    ({ time, isDateSettled = true }) =>
-      isDateSettled && (time === '' || nowMs - Date.parse(time) < MAX_LEAD_MS),
-  );
+  statuses.some(({ time, isDateSettled }) => isDateSettled && nowMs - Date.parse(time) < MAX_LEAD_MS);
 
 /** Lists the backups whose week is over, except for the running cluster's seven newest. Oldest first. */
 export function expiredBackups(

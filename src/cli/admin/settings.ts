@@ -21,12 +21,7 @@ async function showOrChange(changes: readonly string[], options: ClusterOptions)
     return printReply(
       await sendOperatorCommand(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }),
     );
-  const { shared } = await readAsOperator<{ readonly shared?: SharedValues }>(options, '/settings?shared');
-  // Releases up to 0.8.1 ignore the query.
-  if (shared === undefined)
-    throw new CliError(
-      'the nodes still take these settings from their files. Once all nodes run this version, run npx --no conclave upgrade.',
-    );
+  const { shared } = await readAsOperator<{ readonly shared: SharedValues }>(options, '/settings?shared');
   printLines(...Object.entries(withDefaults(shared)).map(([name, value]) => `${name}=${valueText(value)}`));
   return EXIT.ok;
 }

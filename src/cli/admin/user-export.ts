@@ -50,9 +50,7 @@ export async function printUserData(fetchPage: FetchPage, files: UserFiles | nul
   }
 
   if (!isComplete)
-    printError(
-      'warning: the export is incomplete. A node runs an older version, or the account was deleted meanwhile. Repeat it once all nodes run this version.',
-    );
+    printError('warning: the export is incomplete, because the account was deleted meanwhile.');
   if (files === null) return EXIT.ok;
 
   printError(files.summary);

@@ -123,8 +123,8 @@ async function nodeSectionsFor(answer: NodeAnswer, diagnosis: Diagnosis): Promis
 }
 
 /**
- * Reads a node's log from the systemd journal or its data folder on this machine. Used if the node is down,
- * runs an older version, or rejects this command's key.
+ * Reads a node's log from the systemd journal or its data folder on this machine. Used if the node is down
+ * or rejects this command's key.
  */
 function localLog(
   { node }: NodeAnswer,

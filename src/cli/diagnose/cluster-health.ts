@@ -17,6 +17,7 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } from '../../status/verdict.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { withTooOldAsDown } from '../api/too-old.ts';
 import { formatSize } from '../output.ts';
 import { differentClusters, splitClusterAdvice } from './split-clusters.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
@@ -47,7 +48,8 @@ export const TWO_VOTERS_ADVICE =
   'With two voting nodes, the chat stops if either one does. Add a third, on a new machine: npx --no conclave join HOST';
 
 /** Computes the cluster's health from the nodes' status. Pure. */
-export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
+export function judgeCluster(all: readonly NodeAnswer[]): Verdict {
+  const answers = withTooOldAsDown(all);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const leader = findLeader(up);
   const voters = votersAmong(answers);
@@ -65,10 +67,10 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   const copies = copiesAmong(splitAdvice === null ? answers : []);
 
   const summaryLine = (): string => {
-    // A split or a rejected key explains a failure better than the count of votes does.
+    // A split, a rejected key or an old release explains a failure better than the count of votes does.
     if (splitAdvice !== null) return splitAdvice;
-    const rejectedKey = rejectedKeyLine(answers);
-    if (!healthy && rejectedKey !== null) return rejectedKey;
+    const unreadable = rejectedKeyLine(answers) ?? tooOldLine(answers);
+    if (!healthy && unreadable !== null) return unreadable;
 
     if (leader === null) return lineWithoutLeader(voters, up);
     const unwritable = unwritableReason(voters.size, leader, followers);
@@ -107,12 +109,19 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
  * Returns a summary of the nodes that failed authentication, or null if none did. They were not queried, and
  * may be healthy.
  */
-export function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
+function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
   const nodes = answers.flatMap((answer) =>
     answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
   );
   if (nodes.length === 0) return null;
   return `${joinWithAnd(nodes)} rejected this command's key`;
+}
+
+/** Returns a summary of the nodes that are too old, or null if none is. They may form a working cluster. */
+function tooOldLine(answers: readonly NodeAnswer[]): string | null {
+  const nodes = answers.filter((it) => it.kind === 'down' && it.isTooOld === true).map(({ node }) => node);
+  if (nodes.length === 0) return null;
+  return `${joinWithAnd(nodes)} ${nodes.length === 1 ? 'is' : 'are'} too old for this release`;
 }
 
 /** Returns a hint with the cluster time, if the nodes' clocks disagree. */
@@ -136,7 +145,7 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   return assessCopies(
     answers.flatMap((answer) => {
       if (answer.kind === 'down' || answer.status.folderGone) return [];
-      const { node, appliedIndex, files = null } = answer.status;
+      const { node, appliedIndex, files } = answer.status;
       return members.size === 0 || members.has(node) ? [{ node, appliedIndex, files }] : [];
     }),
   );

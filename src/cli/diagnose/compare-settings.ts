@@ -8,7 +8,7 @@ import { dialAddress, formatAddress, parseAddress } from '../../config/address.t
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import { ADVERTISED } from '../../config/load-config.ts';
-import { valueText, type IgnoredSetting, type SharedValues } from '../../config/shared-settings.ts';
+import { type IgnoredSetting, type SharedValues } from '../../config/shared-settings.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
@@ -38,14 +38,12 @@ const NOT_SET = 'not set';
  * A setting has two dotted names. Its `path` is its place in a report, such as `publicUrl.n1`. Its `key` is
  * what the operator calls it, such as `n1.publicUrl`. The two differ only for a node's public addresses.
  * @param up the running nodes. Settings that wait for their restart are skipped, and are reported elsewhere.
- * @param isCompared selects the keys to compare.
  */
 export function differentSettings(
   all: readonly SettingsReport[],
   up: readonly NodeStatus[],
-  isCompared: (key: string) => boolean = () => true,
 ): readonly string[] {
-  const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
+  const waiting = new Set(up.flatMap(({ waitingSettings }) => waitingSettings.map(({ key }) => key)));
   const reports = all.map(({ of: source, settings }) => ({ source, values: new Map(flatten(settings, '')) }));
 
   const paths = new Set(reports.flatMap(({ values }) => [...values.keys()]));
@@ -64,7 +62,7 @@ export function differentSettings(
     // The values differ. Turn the path into the key, by which settings are exempted and named.
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
-    if (waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
+    if (waiting.has(key) || CHANGED_DEFAULTS.has(key)) return [];
 
     const variants = [...sourcesByValue].map(([value, names]) => `${value} (${names.join(', ')})`);
     return `${key} differs between nodes: ${variants.join(', ')}. Set the same value in all files`;
@@ -82,9 +80,7 @@ export function partlyStrictPasswords(all: readonly SettingsReport[]): readonly 
   const lacking = all.filter((report) => !hasStrictPasswords(report)).map((report) => report.of);
   if (lacking.length === 0 || lacking.length === all.length) return [];
 
-  return [
-    `strictPasswords is off in ${joinWithAnd(lacking)}, but on elsewhere. Set it in all files. Upgrade nodes of 1.1 or earlier first, because they refuse that key`,
-  ];
+  return [`strictPasswords is off in ${joinWithAnd(lacking)}, but on elsewhere. Set it in all files`];
 }
 
 /** Returns the shared settings that a node's file still contains. The node ignores them. */
@@ -127,20 +123,6 @@ export const redundantSettings = (reports: readonly SettingsReport[]): readonly 
 
 export const sharedSettings = ({ settings }: SettingsReport): SharedValues | undefined =>
   (settings as { readonly shared?: SharedValues }).shared;
-
-/** Lists the settings that an upgrade has moved from the files into the cluster. Pure. */
-export function movedSettings(
-  before: readonly SettingsReport[],
-  after: readonly SettingsReport[],
-): readonly string[] {
-  const moved = Object.entries(after.map(sharedSettings).find(Boolean) ?? {});
-  if (before.some(sharedSettings) || moved.length === 0) return [];
-  return [
-    'The cluster now stores these settings, and npx --no conclave settings changes them:',
-    ...moved.map(([name, value]) => `  ${name}=${valueText(value)}`),
-    'Remove them from the configuration file on every machine. Otherwise, a restore would undo later changes.',
-  ];
-}
 
 const TIMEOUT_MS = 5_000;
 

@@ -24,10 +24,7 @@ type StatusWithHistory = NodeStatus & { readonly history: HistoryStatus };
 const formatCount = (value: number): string => value.toLocaleString('en');
 const approximate = (value: number): string => formatCount(Number(value.toPrecision(2)));
 
-/**
- * Returns the status with the highest applied index. Undefined if all nodes run a release that does not
- * report history.
- */
+/** Returns the status with the highest applied index. Undefined if no node reports its history yet. */
 export function mostUpToDate(up: readonly NodeStatus[]): StatusWithHistory | undefined {
   return up
     .flatMap((status) => (status.history ? [{ ...status, history: status.history }] : []))
@@ -92,13 +89,13 @@ function adviceForSpace({ history, room: memory, whenFull, limitUsage }: StatusW
   // `history=keep` would also lift a `historyDays` that the operator has chosen.
   const raiseLimit = `Raise the limit: npx --no conclave limits storedMessages=${KEEP_HISTORY.storedMessages}`;
   if (whenFull === 'refuse') {
-    const { limit = 0 } = limitUsage?.find(({ name }) => name === limitedBy) ?? {};
+    const { limit = 0 } = limitUsage.find(({ name }) => name === limitedBy) ?? {};
     return limit < KEEP_HISTORY.storedMessages
       ? raiseLimit
       : 'This limit is at its maximum. To make space: npx --no conclave messages delete --before DATE';
   }
 
-  // History may fill `HISTORY_SHARE` of `storedMessages`. Older nodes omit that limit, so it is inferred from
+  // History may fill `HISTORY_SHARE` of `storedMessages`. That limit is inferred from
   // the lines that fit. `linesLeft` is an estimate, hence the margin of 1%.
   const isAtMaximum = lines + linesLeft >= 0.99 * HISTORY_SHARE * KEEP_HISTORY.storedMessages;
   return isAtMaximum
@@ -119,7 +116,7 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   const fix = adviceForSpace(status);
 
   // From here on, `near-limits.ts` gives the advice.
-  if (refuses && status.limitUsage?.some((it) => it.name === limitedBy && isNear(it))) return [];
+  if (refuses && status.limitUsage.some((it) => it.name === limitedBy && isNear(it))) return [];
 
   if (linesLeft === 0 && refuses)
     return [`The chat has reached ${limitedBy} or is close to it, so new messages can be refused. ${fix}`];
@@ -158,15 +155,9 @@ export function historyReport(
   return detail === 'with-size' ? [...historySize(up), ...deletions] : [...deletions, ...whenFullAdvice(up)];
 }
 
-/**
- * Expands `limits history=keep` into changes to the current limits. It never lowers a limit, and omits those
- * that the cluster cannot change yet.
- */
+/** Expands `limits history=keep` into changes to the current limits. It never lowers a limit. */
 export function keepChanges(limits: Readonly<Record<string, unknown>>): Readonly<Record<string, number>> {
   return Object.fromEntries(
-    Object.entries(KEEP_HISTORY).flatMap(([name, limit]) => {
-      const current = limits[name];
-      return typeof current === 'number' ? [[name, Math.max(current, limit)]] : [];
-    }),
+    Object.entries(KEEP_HISTORY).map(([name, limit]) => [name, Math.max(Number(limits[name]), limit)]),
   );
 }

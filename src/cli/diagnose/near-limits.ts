@@ -43,7 +43,7 @@ export async function fetchSpaceUsers({
 }: ClusterAnswers): Promise<SpaceUsers> {
   const requests = answers.map(async (answer): Promise<SpaceUsers> => {
     const http = members.find(({ id }) => id === answer.node)?.http ?? '';
-    if (answer.kind === 'down' || http === '' || !answer.status.limitUsage?.some(isNear)) return {};
+    if (answer.kind === 'down' || http === '' || !answer.status.limitUsage.some(isNear)) return {};
     try {
       const reply = await requestHttp(http, '/checks?only=space', { timeoutMs: TIMEOUT_MS, credentials });
       return reply.json() as SpaceUsers;
@@ -63,7 +63,7 @@ export async function fetchSpaceUsers({
 /** The time of the last unresolved refusal on any node, for one limit or for all. */
 export const lastRefusal = (up: readonly NodeStatus[], limit?: LimitUsage['name']): string | undefined =>
   up
-    .flatMap(({ limitUsage = [] }) => limitUsage)
+    .flatMap(({ limitUsage }) => limitUsage)
     .flatMap(({ name, refusedAt = [] }) => (name === (limit ?? name) ? refusedAt : []))
     .sort()
     .at(-1);
@@ -71,7 +71,7 @@ export const lastRefusal = (up: readonly NodeStatus[], limit?: LimitUsage['name'
 /** One warning for each such limit. Pure. */
 export function nearLimits(up: readonly NodeStatus[], users: SpaceUsers): readonly string[] {
   const status = mostUpToDate(up);
-  if (status?.limitUsage === undefined) return [];
+  if (status === undefined) return [];
   const warnedAlready = historyFull(up).length > 0 ? status.history.limitedBy : null;
 
   return status.limitUsage.flatMap((usage) => {

@@ -16,7 +16,7 @@ export function checkNightlyBackups(
 ): Readonly<Record<'toDo' | 'unknown' | 'known', readonly string[]>> {
   // Runs one check on each node that has a report. Nodes with the same result share a sentence.
   const sentences = (check: (report: NightlyBackupStatus) => readonly string[]): readonly string[] =>
-    groupByMessage(up, ({ nightlyBackup = null }) => (nightlyBackup === null ? [] : check(nightlyBackup)));
+    groupByMessage(up, ({ nightlyBackup }) => (nightlyBackup === null ? [] : check(nightlyBackup)));
 
   return {
     toDo: [

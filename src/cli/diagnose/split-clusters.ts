@@ -77,7 +77,7 @@ export function countsOf(statuses: readonly NodeStatus[]): Counts | null {
 
   // A node that has restarted applies its log only once it has a leader, and may look empty until then.
   const { accounts, messages, appliedIndex, lastIndex, files } = newest;
-  const isPartial = appliedIndex < lastIndex && (appliedIndex === 0 || files?.isCatchingUp === true);
+  const isPartial = appliedIndex < lastIndex && (appliedIndex === 0 || files.isCatchingUp === true);
   return isPartial && messages === 0 ? null : { accounts, messages, isPartial };
 }
 

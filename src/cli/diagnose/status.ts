@@ -7,9 +7,10 @@ import { filesText } from '../../status/file-copies.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { quorumOf } from '../../status/verdict.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
-import { membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { isUnreadable, membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { withTooOldAsDown } from '../api/too-old.ts';
 import { EXIT, alignTable, coloursFor, printError, printLines, type Colours } from '../output.ts';
-import { judgeCluster, rejectedKeyLine, votersAmong, type Verdict } from './cluster-health.ts';
+import { judgeCluster, votersAmong, type Verdict } from './cluster-health.ts';
 import { historyReport } from './history.ts';
 import { fetchSpaceUsers, nearLimits } from './near-limits.ts';
 
@@ -24,17 +25,17 @@ export interface StatusOptions extends ClusterOptions {
 export async function statusCommand(options: StatusOptions): Promise<number> {
   const faults: string[] = [];
   const cluster = await queryCluster({ ...options, onFault: ({ message }) => faults.push(message) });
-  const { answers } = cluster;
+  const answers = withTooOldAsDown(cluster.answers);
 
   // A full chat is only a warning, because the exit code tells whether the cluster works.
   const health = judgeCluster(answers);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  const limitWarnings = nearLimits(up, await fetchSpaceUsers(cluster));
+  const limitWarnings = nearLimits(up, await fetchSpaceUsers({ ...cluster, answers }));
   const verdict = { ...health, warnings: [...health.warnings, ...limitWarnings] };
 
   const text =
     options.json === true
-      ? JSON.stringify({ verdict, nodes: answers }, null, 2)
+      ? JSON.stringify({ verdict, nodes: cluster.answers }, null, 2)
       : renderStatus(answers, verdict, coloursFor(process.stdout));
   printLines(text);
   for (const fault of unreportedFaults(faults, answers)) printError(`warning: ${fault}`);
@@ -109,8 +110,8 @@ function overallState(
   answers: readonly NodeAnswer[],
   { healthy, spare, followers, leader }: Verdict,
 ): keyof typeof STYLES {
-  // Nodes that reject this command's key report nothing, so the cluster may still work.
-  if (!healthy) return rejectedKeyLine(answers) === null ? 'down' : 'unknown';
+  // Nodes that reject this command's key, or are too old for it, may still form a working cluster.
+  if (!healthy) return answers.some(isUnreadable) ? 'unknown' : 'down';
 
   const voters = votersAmong(answers).size;
   const storing = answers.filter((it) => it.kind === 'up' && storesFor(leader, it.status));
@@ -128,8 +129,7 @@ const storesFor = (leader: string | null, status: NodeStatus): boolean =>
 
 function nodeRow(answer: NodeAnswer, highestCommit: number): readonly string[] {
   if (answer.kind === 'down') {
-    // A node that rejected this command's key did not report its status, so it may be healthy.
-    const role = answer.isUnproved === true ? 'unknown' : 'down';
+    const role = isUnreadable(answer) ? 'unknown' : 'down';
     // Dashes fill all columns except NODE, ROLE and NOTE.
     return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
   }
@@ -154,8 +154,8 @@ function nodeRow(answer: NodeAnswer, highestCommit: number): readonly string[] {
 /** The NOTE column of a running node. */
 function noteOf(status: NodeStatus): string {
   const member = status.members.find(({ id }) => id === status.node);
-  const { snapshot, ircConnections = 0 } = status;
-  const { missing = 0, lost = 0 } = status.files ?? {};
+  const { snapshot, ircConnections } = status;
+  const { missing, lost = 0 } = status.files;
   // Of the uploaded files that this node lacks, the `lost` ones exist on no node and cannot be fetched.
   const pendingFiles = missing - lost;
   return [

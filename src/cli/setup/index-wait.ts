@@ -31,7 +31,6 @@ export class IndexWait {
     const awaited: string[] = [];
     for (const answer of answers) {
       if (answer.kind !== 'up' || answer.node === id) continue;
-      // Nodes of 0.7 omit the field. They build their index only on request, so there is nothing to wait for.
       const { history, pid } = answer.status;
       if ((history?.unindexedLines ?? 0) === 0) continue;
 

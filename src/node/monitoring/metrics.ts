@@ -280,17 +280,17 @@ const CHAT: readonly Definition[] = [
     name: 'conclave_limit_used_ratio',
     help: 'Used part of the space that each limit allows. For filesOfSenderMB, that of the fullest sender.',
     label: 'limit',
-    read: ({ status: { limitUsage = [] } }) => new Map(limitUsage.map((it) => [it.name, it.percent / 100])),
+    read: ({ status: { limitUsage } }) => new Map(limitUsage.map((it) => [it.name, it.percent / 100])),
   },
   gauge(
     'conclave_caches_used_bytes',
     'Memory of indexes and caches.',
-    ({ status }) => status.caches?.usedBytes ?? null,
+    ({ status }) => status.caches.usedBytes,
   ),
   gauge(
     'conclave_caches_limit_bytes',
     'Bound of indexes and caches.',
-    ({ status }) => status.caches?.limitBytes ?? null,
+    ({ status }) => status.caches.limitBytes,
   ),
   ...(
     [
@@ -310,37 +310,37 @@ const CHAT: readonly Definition[] = [
 const unixSeconds = (iso: string | null): number | null => (iso === null ? null : Date.parse(iso) / 1_000);
 
 const FILES_AND_BACKUPS: readonly Definition[] = [
-  gauge('conclave_files', 'Files attached to messages.', ({ status }) => status.files?.count ?? null),
+  gauge('conclave_files', 'Files attached to messages.', ({ status }) => status.files.count),
   gauge(
     'conclave_files_size_bytes',
     'Total size of attached files. Each node has a copy.',
-    ({ status }) => status.files?.bytes ?? null,
+    ({ status }) => status.files.bytes,
   ),
   gauge(
     'conclave_files_missing',
     'Files that are not on the disk of this node yet.',
-    ({ status }) => status.files?.missing ?? null,
+    ({ status }) => status.files.missing,
   ),
   gauge(
     'conclave_files_complete',
     '1 while this node has every file that was sent more than a minute ago, apart from lost ones. Else 0.',
     ({ status: { files } }) =>
-      files?.overdue === undefined ? null : Number(files.overdue === 0 && files.isCatchingUp !== true),
+      files.overdue === undefined ? null : Number(files.overdue === 0 && files.isCatchingUp !== true),
   ),
   gauge(
     'conclave_files_lost',
     'Files that neither this node nor any other has.',
-    ({ status }) => status.files?.lost ?? null,
+    ({ status }) => status.files.lost ?? null,
   ),
   gauge(
     'conclave_backup_last_timestamp_seconds',
     'Time of the last complete backup from this node, in Unix time.',
-    ({ status: { backupAt = null } }) => unixSeconds(backupAt),
+    ({ status: { backupAt } }) => unixSeconds(backupAt),
   ),
   gauge(
     'conclave_backup_known_since_timestamp_seconds',
     'Time since which this node has recorded its backups, in Unix time.',
-    ({ status: { backupsKnownSince = null } }) => unixSeconds(backupsKnownSince),
+    ({ status: { backupsKnownSince } }) => unixSeconds(backupsKnownSince),
   ),
   gauge('conclave_nightly_backup_failed', '1 if the last nightly backup here has failed.', ({ status }) =>
     Number((status.nightlyBackup?.outcome ?? 'saved') !== 'saved'),
@@ -355,7 +355,7 @@ const LISTENERS: readonly Definition[] = [
   gauge(
     'conclave_irc_connections',
     'Open connections of IRC clients.',
-    ({ status }) => status.ircConnections ?? 0,
+    ({ status }) => status.ircConnections,
   ),
   {
     kind: 'labelled-counter',
@@ -480,7 +480,7 @@ const NODE: readonly Definition[] = [
   gauge(
     'conclave_certificate_expiry_timestamp_seconds',
     'Expiry of the TLS certificate, in Unix time.',
-    ({ status: { certificateEndsAt = null } }) => unixSeconds(certificateEndsAt),
+    ({ status: { certificateEndsAt } }) => unixSeconds(certificateEndsAt),
   ),
   gauge(
     'conclave_event_loop_longest_pause_seconds',
@@ -499,11 +499,7 @@ const PROCESS: readonly Definition[] = [
   ),
   gauge('process_resident_memory_bytes', 'Resident memory.', ({ process }) => process.memory.rss),
   gauge('process_open_fds', 'Open files and connections.', ({ process }) => process.openFiles),
-  gauge(
-    'process_max_fds',
-    'Limit on open files and connections.',
-    ({ status }) => status.openFiles?.limit ?? null,
-  ),
+  gauge('process_max_fds', 'Limit on open files and connections.', ({ status }) => status.openFiles.limit),
   gauge(
     'nodejs_heap_size_total_bytes',
     'Size of the JavaScript heap.',

@@ -14,14 +14,8 @@ export function ownHeap({ limits }: ClusterConfig): Heap {
   return { limitBytes, maxChatBytes: maxChatBytes(limitBytes, limits.stateHeapPercent) };
 }
 
-/** Returns a warning if the chat may outgrow the node's heap. Null if it fits, or the heap is unknown. */
-export function smallHeapWarning(
-  node: string,
-  heap: Heap | undefined,
-  chatLimitBytes: number,
-): string | null {
-  if (heap === undefined) return null;
-
+/** Returns a warning if the chat may outgrow the node's heap. Null if it fits. */
+export function smallHeapWarning(node: string, heap: Heap, chatLimitBytes: number): string | null {
   const limitMB = Math.floor(chatLimitBytes / MIB);
   const capacityMB = Math.floor(heap.maxChatBytes / MIB);
   if (limitMB <= capacityMB) return null;

@@ -1,8 +1,8 @@
 /*
  * The checks and the progress of the commands that add, remove and replace nodes.
  *
- * `requireRoomFor(members, newNode, replacedNode)` and `requireSafeRemoval(cluster, oldNode, change)` throw
- * if the change must not be made. `Progress.report(stage, nowMs)` returns why a change is stuck, or null.
+ * `requireRoomFor(members, newNode, replacedNode)` throws if the change must not be made.
+ * `Progress.report(stage, nowMs)` returns why a change is stuck, or null.
  */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -11,7 +11,6 @@ import { MIB } from '../../../src/base/units.ts';
 import {
   checkHeapOf,
   requireRoomFor,
-  requireSafeRemoval,
   warningAboutLastCopy,
 } from '../../../src/cli/admin/membership-checks.ts';
 import { Progress, removalStage } from '../../../src/cli/admin/membership-progress.ts';
@@ -27,7 +26,7 @@ const membersUpTo = (count: number) => Array.from({ length: count }, (_, index) 
 
 /**
  * The answers of n1, n2, …, which n1 leads. Each argument is how a node's status differs from the default.
- * Null is a node that is down. The default status is that of a release that does not wait for files.
+ * Null is a node that is down.
  */
 function clusterOf(...nodes: readonly (Partial<NodeStatus> | null)[]): ClusterAnswers {
   const members = membersUpTo(nodes.length);
@@ -139,26 +138,8 @@ describe('nodes of different clusters', () => {
   });
 });
 
-describe('a cluster whose release does not wait for files', () => {
-  it('is not asked to remove a node whose files are needed', () => {
-    // In both cases, n1 has files that no remaining node has. In the first, it is the only node.
-    expect(() => requireSafeRemoval(clusterOf(lacking(0)), 'n1', 'replace')).toThrow(
-      'Update all nodes first',
-    );
-    expect(() => requireSafeRemoval(clusterOf(lacking(0), lacking(2)), 'n1', 'remove')).toThrow(
-      'before its files',
-    );
-  });
-
-  it('is asked if the files are safe, or the node is dead', () => {
-    expect(() => requireSafeRemoval(clusterOf(lacking(0), lacking(0)), 'n1', 'remove')).not.toThrow();
-    expect(() =>
-      requireSafeRemoval(clusterOf(lacking(0), lacking(0), lacking(0)), 'n1', 'replace'),
-    ).not.toThrow();
-    expect(() => requireSafeRemoval(clusterOf(lacking(1), lacking(2), null), 'n3', 'replace')).not.toThrow();
-  });
-
-  it('still gets the warning about a last copy', () => {
+describe('warningAboutLastCopy', () => {
+  it('warns if every running node lacks files', () => {
     // n1 and n2 each lack a file, which may be the same one. If n1 has all files, none is at risk.
     expect(warningAboutLastCopy(clusterOf(lacking(1), lacking(2), null), 'n3')).toContain(
       'last copy of 1 file',

@@ -78,12 +78,6 @@ describe('conclave invitations create', () => {
     expect((await invite(...options)).bodies).toEqual([{ to: 'a@x.de,b@x.de,c@x.de' }]);
   });
 
-  it('collects --to in the older spelling too', async () => {
-    expect((await conclave('people', 'invite', '--to', 'a@x.de', '--to', 'b@x.de')).bodies).toEqual([
-      { to: 'a@x.de,b@x.de' },
-    ]);
-  });
-
   it('names the faulty entries of all lists, and sends nothing', async () => {
     const file = save('Name,Email\nAnn,ann@x.de\nBen,ben.x.de');
     const { exitCode, errors, bodies } = await invite('--to', 'Bob <b@x.de>; Sales', '--to-file', file);

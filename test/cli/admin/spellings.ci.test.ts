@@ -1,6 +1,6 @@
 /*
- * The grammar of `conclave users`, the other nouns, and the released `conclave people`. A mock replaces the
- * code that contacts the cluster, and records what each command line asks of it.
+ * The grammar of `conclave users` and the other nouns. A mock replaces the code that contacts the cluster,
+ * and records what each command line asks of it.
  */
 
 import { readFileSync, readdirSync } from 'node:fs';
@@ -12,7 +12,6 @@ import { NEXT_RULES } from '../../support/next-rules.ts';
 import { OPERATOR_COMMANDS } from '../../../src/chat/operator/index.ts';
 import { buildProgram } from '../../../src/cli/commands.ts';
 import { THIS_RELEASE, type Release } from '../../../src/node/release.ts';
-import { RULES } from '../../../src/chat/versions.ts';
 
 const calls = vi.hoisted((): unknown[][] => []);
 
@@ -28,13 +27,6 @@ vi.mock('../../../src/cli/admin/people.ts', () => {
   };
 });
 
-const VERSION_6: Release = { ...THIS_RELEASE, rules: RULES.slice(0, 6) };
-const VERSION_7: Release = { ...THIS_RELEASE, rules: RULES.slice(0, 7) };
-const RELEASES = [
-  { version: 6, release: VERSION_6 },
-  { version: 7, release: VERSION_7 },
-];
-
 const programOf = (release?: Release): Command =>
   buildProgram(async (command) => void (await command), Object.values(OPERATOR_COMMANDS), release);
 
@@ -45,119 +37,65 @@ const verbsOf = (noun: string, release: Release): readonly string[] =>
   subcommand(programOf(release), noun)?.commands.map((command) => command.name()) ?? [];
 
 /** Returns the function or operator command that a command line runs, with its values. */
-async function callOf(line: string, release?: Release): Promise<unknown> {
+async function callOf(line: string): Promise<unknown> {
   calls.length = 0;
-  await programOf(release).parseAsync(line.split(' '), { from: 'user' });
+  await programOf().parseAsync(line.split(' '), { from: 'user' });
   expect(calls).toHaveLength(1);
   return calls[0];
 }
 
-/**
- * The verbs of `conclave people` in 0.6.1, with their options. `<>` is a required argument, and `[]` an
- * optional one.
- */
-const RELEASED = [
-  'list [] --json',
-  'show <>',
-  'add <> --days <n>',
-  'reset <> --days <n>',
-  'logout <>',
-  'ban <> []',
-  'unban <>',
-  'delete <>',
-  'clear <> <>',
-  'unsay <> --in <text> --since <text>',
-  'remove-picture <>',
-  'export <>',
-  'registration []',
-  'invite --uses <n> --days <n> --note <text> --to <text>',
-  'revoke <>',
-  'welcome <>',
-  'hook <> <>',
-  'unhook <> <>',
-  'push <> --contact <text>',
-  'push-services <>',
-  'login <> --client <text> --secret-file <file> --name <text> --only <text> --mail <text> --days <n>',
-  'mail <> --from <text> --user <text> --password-file <file>',
-  'address <> []',
-  'invitations',
-  'hooks [] --json',
-  'journal --json',
-];
-
-describe('conclave people', () => {
-  it.each(RELEASES)(
-    'has exactly the released verbs, arguments and options with rules $version',
-    ({ release }) => {
-      const shared = ' --config <file> --data <folder> --ask <address>';
-      const grammar = subcommand(programOf(release), 'people')?.commands.map((command) => {
-        const placeholders = command.registeredArguments.map(({ required }) => (required ? '<>' : '[]'));
-        const line = [command.name(), ...placeholders, ...command.options.map(({ flags }) => flags)].join(
-          ' ',
-        );
-        expect(line).toContain(shared);
-        return line.replace(shared, '');
-      });
-
-      // `hook` has gained an option, because it shares its declaration with `webhooks create`.
-      const expected = RELEASED.map((line) => (line.startsWith('hook ') ? `${line} --code <text>` : line));
-      expect(grammar?.sort()).toEqual(expected.toSorted());
-    },
-  );
-
-  // Each row has the released words after `people`, the current command, and the call that both make.
+describe('the nouns and their verbs', () => {
   it.each([
-    ['list an --json', 'users list an --json', ['listPeople', 'an', { json: true }]],
-    ['show ann', 'users show ann', ['showPerson', 'ann', {}]],
-    ['add ann --days 2', 'users create ann --days 2', ['add', { name: 'ann', days: '2' }]],
-    ['reset ann', 'users reset-password ann', ['reset', { name: 'ann' }]],
-    ['logout ann', 'users logout ann', ['log-out', { name: 'ann' }]],
-    ['ban ann too loud', 'users ban ann too loud', ['ban', { name: 'ann', reason: 'too loud' }]],
-    ['unban -- -ann', 'users unban -- -ann', ['unban', { name: '-ann' }]],
-    ['delete ann', 'users delete ann', ['delete', { name: 'ann' }]],
-    ['clear ann sent', 'users delete-unread ann sent', ['clear', { name: 'ann', mail: 'sent' }]],
-    ['unsay ann --in den', 'users delete-messages ann --in den', ['unsay', { name: 'ann', in: 'den' }]],
-    ['remove-picture ann', 'users delete-picture ann', ['remove-picture', { name: 'ann' }]],
-    ['export ann', 'users export ann', ['export', { name: 'ann' }]],
-    ['registration', 'users registration', ['registration', {}]],
-    ['registration open', 'users registration open', ['registration', { registration: 'open' }]],
-    ['address ann a@b.c', 'users set-email ann a@b.c', ['address', { name: 'ann', mail: 'a@b.c' }]],
-    ['invitations', 'invitations list', ['showInvitations', {}]],
-    ['invite --uses 2', 'invitations create --uses 2', ['invite', { uses: '2' }]],
-    ['revoke 7', 'invitations delete 7', ['revoke', { number: '7' }]],
-    ['welcome #den', 'rooms welcome #den', ['welcome', { rooms: '#den' }]],
-    ['hooks --json', 'webhooks list --json', ['showHooks', { json: true }]],
-    ['hooks on', 'webhooks on', ['setWebhooksEnabled', 'on', {}]],
-    ['hooks off', 'webhooks off', ['setWebhooksEnabled', 'off', {}]],
-    ['hook den ci', 'webhooks create den ci', ['hook', { room: 'den', name: 'ci' }]],
-    ['unhook den ci', 'webhooks delete den ci', ['unhook', { room: 'den', name: 'ci' }]],
-    ['push on --contact a@b.c', 'push on --contact a@b.c', ['push', { push: 'on', contact: 'a@b.c' }]],
-    ['push off', 'push off', ['push', { push: 'off' }]],
-    ['push-services a:1', 'push services a:1', ['push-services', { services: 'a:1' }]],
-    ['login U --secret-file f', 'sso setup U --secret-file f', ['login', { issuer: 'U', secretFile: 'f' }]],
-    ['login on', 'sso on', ['login', { issuer: 'on' }]],
-    ['login off', 'sso off', ['login', { issuer: 'off' }]],
-    ['mail U --from a@b.c', 'email setup U --from a@b.c', ['mail', { server: 'U', from: 'a@b.c' }]],
-    ['mail on', 'email on', ['mail', { server: 'on' }]],
-    ['mail off', 'email off', ['mail', { server: 'off' }]],
-    ['journal', 'audit list', ['showJournal', {}]],
-    ['journal --json', 'audit --json', ['showJournal', { json: true }]],
-  ])('%s does the same as conclave %s', async (released, current, call) => {
-    expect(await callOf(`people ${released}`)).toEqual(call);
-    expect(await callOf(current)).toEqual(call);
-  });
-});
-
-describe('the commands that need version 7 of the rules', () => {
-  it.each([
+    ['users list an --json', ['listPeople', 'an', { json: true }]],
+    ['users show ann', ['showPerson', 'ann', {}]],
+    ['users create ann --days 2', ['add', { name: 'ann', days: '2' }]],
+    ['users reset-password ann', ['reset', { name: 'ann' }]],
+    ['users logout ann', ['log-out', { name: 'ann' }]],
+    ['users ban ann too loud', ['ban', { name: 'ann', reason: 'too loud' }]],
+    ['users unban -- -ann', ['unban', { name: '-ann' }]],
+    ['users delete ann', ['delete', { name: 'ann' }]],
+    ['users delete-unread ann sent', ['clear', { name: 'ann', mail: 'sent' }]],
+    ['users delete-messages ann --in den', ['unsay', { name: 'ann', in: 'den' }]],
+    ['users delete-picture ann', ['remove-picture', { name: 'ann' }]],
+    ['users export ann', ['export', { name: 'ann' }]],
+    ['users registration', ['registration', {}]],
+    ['users registration open', ['registration', { registration: 'open' }]],
+    ['users set-email ann a@b.c', ['address', { name: 'ann', mail: 'a@b.c' }]],
+    ['invitations list', ['showInvitations', {}]],
+    ['invitations create --uses 2', ['invite', { uses: '2' }]],
+    ['invitations delete 7', ['revoke', { number: '7' }]],
+    ['rooms welcome #den', ['welcome', { rooms: '#den' }]],
+    ['webhooks list --json', ['showHooks', { json: true }]],
+    ['webhooks on', ['setWebhooksEnabled', 'on', {}]],
+    ['webhooks off', ['setWebhooksEnabled', 'off', {}]],
+    ['webhooks create den ci', ['hook', { room: 'den', name: 'ci' }]],
+    ['webhooks delete den ci', ['unhook', { room: 'den', name: 'ci' }]],
+    ['push on --contact a@b.c', ['push', { push: 'on', contact: 'a@b.c' }]],
+    ['push off', ['push', { push: 'off' }]],
+    ['push services a:1', ['push-services', { services: 'a:1' }]],
+    ['sso setup U --secret-file f', ['login', { issuer: 'U', secretFile: 'f' }]],
+    ['sso on', ['login', { issuer: 'on' }]],
+    ['sso off', ['login', { issuer: 'off' }]],
+    ['email setup U --from a@b.c', ['mail', { server: 'U', from: 'a@b.c' }]],
+    ['email on', ['mail', { server: 'on' }]],
+    ['email off', ['mail', { server: 'off' }]],
+    ['audit list', ['showJournal', {}]],
+    ['audit --json', ['showJournal', { json: true }]],
     ['users grant-admin ann', ['grant-admin', { name: 'ann' }]],
     ['users revoke-admin ann', ['revoke-admin', { name: 'ann' }]],
     ['rooms owner den ann', ['owner', { room: 'den', name: 'ann' }]],
     ['sso require on', ['require-sso', { required: 'on' }]],
-  ])('offer conclave %s only in a release that supports them', async (line, call) => {
-    const [noun = '', verb] = line.split(' ');
-    expect(verbsOf(noun, VERSION_6)).not.toContain(verb);
-    expect(await callOf(line, VERSION_7)).toEqual(call);
+  ])('run conclave %s', async (line, call) => {
+    expect(await callOf(line)).toEqual(call);
+  });
+
+  it('omit a command whose version of the rules the release lacks', () => {
+    const unreleased = { ...OPERATOR_COMMANDS.ban, sinceVersion: THIS_RELEASE.rules.length + 1 };
+    const users = subcommand(
+      buildProgram(async () => undefined, [unreleased]),
+      'users',
+    );
+    expect(subcommand(users, 'ban')).toBeUndefined();
   });
 
   it('offer conclave messages delete', () => {
@@ -166,20 +104,16 @@ describe('the commands that need version 7 of the rules', () => {
 });
 
 describe('conclave help', () => {
-  it.each(RELEASES)(
-    'groups every command, and starts with up and init, with rules $version',
-    ({ release }) => {
-      const help = programOf(release).helpInformation();
-      expect(help.match(/^ {2}[a-z]+/gm)?.slice(0, 2)).toEqual(['  up', '  init']);
+  it('groups every command, and starts with up and init', () => {
+    const help = programOf().helpInformation();
+    expect(help.match(/^ {2}[a-z]+/gm)?.slice(0, 2)).toEqual(['  up', '  init']);
 
-      // Commander's heading for commands without a group.
-      expect(help).not.toContain('Commands:');
+    // Commander's heading for commands without a group.
+    expect(help).not.toContain('Commands:');
 
-      const nouns = ['users', 'invitations', 'rooms', 'webhooks', 'sso', 'email', 'push', 'audit', 'version'];
-      for (const noun of nouns) expect(help).toMatch(new RegExp(`^ {2}${noun} `, 'm'));
-      expect(help).not.toMatch(/^ {2}people /m);
-    },
-  );
+    const nouns = ['users', 'invitations', 'rooms', 'webhooks', 'sso', 'email', 'push', 'audit', 'version'];
+    for (const noun of nouns) expect(help).toMatch(new RegExp(`^ {2}${noun} `, 'm'));
+  });
 });
 
 describe('the manual and the messages', () => {
@@ -194,20 +128,11 @@ describe('the manual and the messages', () => {
     ...['docs', 'deploy', 'monitoring', 'examples', 'src'].flatMap(filesIn),
   ];
 
-  /** A file without the table of older spellings, and without comments in code. */
+  /** A file without comments in code. */
   function textOf(file: string): string {
-    const text = readFileSync(join(root, file), 'utf8').replace(/^### Older spellings$[^]*?^## /m, '');
+    const text = readFileSync(join(root, file), 'utf8');
     return file.startsWith('src/') ? text.replaceAll(/^ *(?:\/?\*|\/\/).*/gm, '') : text;
   }
-
-  it('use no older spelling', () => {
-    const verbs = verbsOf('people', VERSION_6).join('|');
-    const older = new RegExp(`conclave people\\b|['\`]people (?:${verbs})\\b.*`, 'g');
-    const found = files
-      .filter((file) => file !== 'src/cli/admin/people-commands.ts')
-      .flatMap((file) => (textOf(file).match(older) ?? []).map((text) => `${file}: ${text}`));
-    expect(found).toEqual([]);
-  });
 
   it('name only verbs that exist', () => {
     const program = programOf({ ...THIS_RELEASE, rules: NEXT_RULES });

@@ -1,6 +1,6 @@
 /*
- * Many commands have older names, such as `people add` for `users create`. The command line names today's
- * commands in two places: after an unknown command, and in the audit log, which stores the older names.
+ * The log stores many commands under other names, such as `add` for `users create`. The command line
+ * translates those in two places: after an unknown command, and in the audit log.
  */
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -28,15 +28,13 @@ describe('an unknown command', () => {
     ['users address ann', 'users set-email'],
     ['users remove ann', 'users delete'],
     ['users invite', 'invitations create'],
-    ['people grant-admin ann', 'users grant-admin'],
-    ['people create ann', 'users create'],
-    ['people owner den ann', 'rooms owner'],
-    ['people require-sso on', 'sso require'],
+    ['grant-admin ann', 'users grant-admin'],
+    ['users owner den ann', 'rooms owner'],
+    ['sso require-sso on', 'sso require'],
     ['invitations revoke 1', 'invitations delete'],
     ['webhooks add den ci', 'webhooks create'],
     ['sso enable', 'sso on'],
     ['invite', 'invitations create'],
-    ['journal', 'audit list'],
   ])('such as %s suggests %s', async (line, spelling) => {
     expect(await errorOf(line)).toMatch(
       new RegExp(`unknown command .*\n\\(Did you mean [^,]* ${spelling}\\?`),

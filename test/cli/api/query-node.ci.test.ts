@@ -8,7 +8,6 @@ import { createServer as createTcpServer } from 'node:net';
 import { Writable } from 'node:stream';
 import { afterEach, describe, expect, it } from 'vitest';
 import { requestHttp, queryNode } from '../../../src/cli/api/query-node.ts';
-import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { until, within } from '../../support/until.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
@@ -47,13 +46,6 @@ describe('queryNode', () => {
   it('returns the status of a running node', async () => {
     const http = await startServer(200, JSON.stringify(statusWith({})));
     expect(await queryNode(nodeId('n1'), http)).toEqual({ kind: 'up', node: 'n1', status: statusWith({}) });
-  });
-
-  it('fills in defaults for the fields that version 0.1.0 does not report', async () => {
-    const { folderGone, time: _, wrongClocks, unreached, ...oldStatus } = statusWith({});
-    const answer = await queryNode(nodeId('n1'), await startServer(200, JSON.stringify(oldStatus)));
-    expect(answer).toMatchObject({ kind: 'up', status: { folderGone, time: '', wrongClocks, unreached } });
-    expect(judgeCluster([answer]).hints).toEqual([]);
   });
 
   it.each<[string, number, string | null, string, failure?: string]>([

@@ -6,7 +6,7 @@
  * free space, `files.mostBytes` is the limit for all uploads, and `slowSyncMs` is the 99th percentile of the
  * time to sync the disk. In `settings`, `of` is the node, and `strangers` is the section for abuse limits.
  *
- * By default, `up` is a follower of n2 in term 7, and runs version 0.1.0. `down` refuses connections at
+ * By default, `up` is a follower of n2 in term 7, and runs version 1.2.0. `down` refuses connections at
  * 127.0.0.1:8003.
  */
 
@@ -19,7 +19,7 @@ import {
   type Findings,
 } from '../../../src/cli/diagnose/doctor.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
-import type { KeysStatus, MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
+import type { MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { down, up } from './node-answers.ts';
 
 const NOW = '2026-12-20T12:00:00.000Z';
@@ -51,6 +51,7 @@ const HEALTHY: Partial<NodeStatus> = {
   certificateEndsAt: daysFromNow(60),
   openFiles: { limit: 65_536, clients: 20_000 },
   backupAt: daysFromNow(-1),
+  backupsKnownSince: daysFromNow(-30),
 };
 
 /** The answers of three healthy nodes, with `changes` applied to n1. */
@@ -59,6 +60,10 @@ const answersWithN1 = (changes: Partial<NodeStatus> = {}): Examination['answers'
   up('n2', { ...HEALTHY, role: 'leader' }),
   up('n3', HEALTHY),
 ];
+
+/** The answers of three healthy nodes, with `changes` applied to all. */
+const answersWith = (changes: Partial<NodeStatus>): Examination['answers'] =>
+  IDS.map((id) => up(id, { ...HEALTHY, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
 
 const runDoctor = (changes: Partial<Examination> = {}): Findings =>
   examine({
@@ -178,7 +183,7 @@ describe('conclave doctor', () => {
 
   it('reports the size of uploaded files, and disks too small for the file limit', () => {
     const storedFiles = { count: 1_200, bytes: 3 * GB, missing: 0, mostBytes: 10 * GB };
-    const answers = answersWithN1({ files: storedFiles });
+    const answers = answersWith({ files: storedFiles });
     const findings = runDoctor({ answers });
     expect(findings.toDo).toEqual([]);
     expect(report(findings, answers, noColours).split('\n').at(-1)).toBe(
@@ -188,12 +193,14 @@ describe('conclave doctor', () => {
     // Files may exceed their limit by an eighth, so 11.25 − 3 = 8.25 GB more can arrive. The disk has room
     // for 3 + 5 GB of files, less 1 GB for the log. 5,900 MiB and its eighth fit into those 7 GB.
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
-    expect(toDo({ disk, files: storedFiles })).toEqual([
+    const toDoWith = (ofN1: NodeStatus['disk']): readonly string[] =>
+      runDoctor({ answers: answers.with(0, up('n1', { ...HEALTHY, disk: ofN1, files: storedFiles })) }).toDo;
+    expect(toDoWith(disk)).toEqual([
       'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
     ]);
 
     // Here the limit that fits would be below the 3 GB that are stored.
-    expect(toDo({ disk: { ...disk, freeBytes: 1.2 * GB }, files: storedFiles })).toEqual([
+    expect(toDoWith({ ...disk, freeBytes: 1.2 * GB })).toEqual([
       expect.stringMatching(
         /Use a larger disk or free up space\. A limit that fits this disk would delete the oldest files$/,
       ),
@@ -202,7 +209,7 @@ describe('conclave doctor', () => {
 
   it('reports uploaded files that are missing on one node or on all', () => {
     const storedFiles = { count: 3, bytes: 3_000, missing: 1, mostBytes: GB };
-    expect(toDo({ files: { ...storedFiles, lost: 1 } })[0]).toContain(
+    expect(runDoctor({ answers: answersWith({ files: { ...storedFiles, lost: 1 } }) }).toDo[0]).toContain(
       'no node has 1 file attached to messages',
     );
 
@@ -286,42 +293,29 @@ describe('conclave doctor', () => {
   });
 
   it('reports nodes that run different versions', () => {
-    expect(toDo({ version: '0.2.0' })).toEqual([
-      'The nodes run different versions (n1: 0.2.0; n2 and n3: 0.1.0). Install the newest one on all machines',
+    expect(toDo({ version: '1.3.0' })).toEqual([
+      'The nodes run different versions (n1: 1.3.0; n2 and n3: 1.2.0). Install the newest one on all machines',
     ]);
   });
-
-  it('reports a cluster on several machines that has no secret', () => {
-    const remoteMembers = membersAt('192.0.2.11', IDS);
-    const toDoWith = (keys: KeysStatus | null): readonly string[] => {
-      const answers = IDS.map((id) =>
-        up(id, { ...HEALTHY, keys, members: remoteMembers, role: id === 'n2' ? 'leader' : 'follower' }),
-      );
-      return runDoctor({ answers, members: remoteMembers }).toDo;
-    };
-    expect(toDoWith(null)).toEqual([expect.stringContaining('has no secret')]);
-    expect(toDoWith({ file: '00112233', secrets: 1, plainPeers: 'refused' })).toEqual([]);
-  });
-
-  const answersWith = (changes: Partial<NodeStatus>): Examination['answers'] =>
-    IDS.map((id) => up(id, { ...HEALTHY, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
 
   it('reports the lack of a recent backup, unless the nodes cannot know', () => {
     const old = runDoctor({ answers: answersWith({ backupAt: daysFromNow(-9) }) });
     expect(old.toDo).toEqual([
       'There has been no backup for at least 9 days. Create one, and store it on another machine: npx --no conclave backup FILE',
     ]);
-    // Without any backup, the time counts from the nodes' start, 30 days ago.
+    // Without any backup, the time counts from the start of the record, 30 days ago.
     expect(runDoctor({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
 
-    // Nodes of older releases forget the time of the last backup when they restart.
-    const justRestarted = runDoctor({ answers: answersWith({ backupAt: null, startedAt: daysFromNow(-1) }) });
-    expect(justRestarted).toEqual({
+    // A node that started with an empty folder has no record of earlier backups.
+    const justEmptied = runDoctor({
+      answers: answersWith({ backupAt: null, backupsKnownSince: daysFromNow(-1) }),
+    });
+    expect(justEmptied).toEqual({
       toDo: [],
       unknown: [expect.stringContaining('whether there is a recent backup')],
     });
 
-    // Newer nodes remember it, and report since when they have kept that record.
+    // A restart keeps the record.
     const restarted = { backupAt: daysFromNow(-9), startedAt: daysFromNow(-1) };
     expect(
       runDoctor({ answers: answersWith({ ...restarted, backupsKnownSince: daysFromNow(-40) }) }).toDo,
@@ -411,11 +405,6 @@ describe('conclave doctor', () => {
     expect(runDoctor({ config }).toDo).toEqual([
       '/srv/cluster.config.json is out of date: add n2 and n3, remove n4',
     ]);
-  });
-
-  it('reports no problem for older releases, whose status has fewer fields', () => {
-    const answers = IDS.map((id) => up(id, { members, role: id === 'n2' ? 'leader' : 'follower' }));
-    expect(runDoctor({ answers })).toEqual({ toDo: [], unknown: [] });
   });
 });
 

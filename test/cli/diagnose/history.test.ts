@@ -30,6 +30,7 @@ const HISTORY: HistoryStatus = {
   fileBytes: 80_000_000,
   unwrittenBytes: 0,
   unpreparedBytes: 0,
+  unindexedLines: 0,
   reads: 0,
   blockingReads: 0,
 };
@@ -56,7 +57,7 @@ describe('status lines about message history', () => {
     expect([...historyRetention(statusesWith({})), ...historyFull(statusesWith({}))]).toEqual([]);
   });
 
-  it('are empty if the nodes run an older release', () => {
+  it('are empty if no node reports its history yet', () => {
     for (const report of [historySize, historyRetention, historyFull])
       expect(report(statusesWith(null))).toEqual([]);
   });
@@ -109,12 +110,12 @@ describe('status lines about message history', () => {
 });
 
 describe('limits history=keep', () => {
-  it('raises limits to the current defaults, lowers none, and skips those the cluster lacks', () => {
+  it('raises limits to the current defaults, and lowers none', () => {
     expect(keepChanges({ historyDays: 365, historyLines: 20_000, storedMessages: 2e6, rooms: 5 })).toEqual(
       KEEP_HISTORY,
     );
-    expect(keepChanges({ historyDays: 30, historyLines: 3e6 })).toEqual({
-      historyDays: 36_500,
+    expect(keepChanges({ historyDays: 30, historyLines: 3e6, storedMessages: 2e6 })).toEqual({
+      ...KEEP_HISTORY,
       historyLines: 3e6,
     });
   });

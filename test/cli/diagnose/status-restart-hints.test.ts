@@ -16,7 +16,7 @@ const hints = (...overridesByNode: Partial<NodeStatus>[]): readonly string[] =>
   );
 
 describe('restartHints', () => {
-  it('is empty if no setting needs a restart, or an older release does not report them', () => {
+  it('is empty if no setting needs a restart', () => {
     expect(hints({ waitingSettings: [] }, {})).toEqual([]);
   });
 

@@ -7,7 +7,6 @@
 import { describe, expect, it } from 'vitest';
 import { compareSecrets } from '../../../src/cli/diagnose/status-hints.ts';
 import type { KeysStatus } from '../../../src/status/node-status.ts';
-import { memberOf } from '../admin/member-fixtures.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
 
 const keys = { file: 'a1', secrets: 1, plainPeers: 'refused' } as const;
@@ -19,14 +18,6 @@ describe('compareSecrets', () => {
   it('reports nothing if all nodes have the same secret, or none has one', () => {
     expect(compare(keys, keys)).toEqual({ hints: [], warnings: [] });
     expect(compare(null, null)).toEqual({ hints: [], warnings: [] });
-  });
-
-  it('suggests "secret new" if nodes on several machines have no secret', () => {
-    const members = [{ ...memberOf(1), peer: '192.0.2.11:7001' }];
-    expect(compareSecrets([statusWith({ keys: null, members })]).hints.join()).toContain(
-      'conclave secret new',
-    );
-    expect(compareSecrets([statusWith({ members })]).hints).toEqual([]);
   });
 
   it('suggests "secret finish" once all nodes have the new secret', () => {

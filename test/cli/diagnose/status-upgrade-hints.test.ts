@@ -19,7 +19,7 @@ const members = [memberOf(1), memberOf(2), memberOf(3)];
 function hints(...readable: readonly (number | null)[]): readonly string[] {
   const answers = readable.map((highestReadable, index) => {
     const node = `n${index + 1}`;
-    const versions = { writes: 1, behaviour: 1, highestReadable: highestReadable ?? 0 };
+    const versions = { writes: 12, behaviour: 12, highestReadable: highestReadable ?? 0 };
     const role = index === 0 ? 'leader' : 'follower';
     return highestReadable === null ? down(node) : up(node, { role, members, versions });
   });
@@ -28,52 +28,52 @@ function hints(...readable: readonly (number | null)[]): readonly string[] {
 
 describe('status hints for a rolling upgrade', () => {
   it('are empty before any node is upgraded', () => {
-    expect(hints(1, 1, 1)).toEqual([]);
-    expect(hints(1, 1, null)).toEqual([]);
+    expect(hints(12, 12, 12)).toEqual([]);
+    expect(hints(12, 12, null)).toEqual([]);
   });
 
   it('list which nodes support the new format and which do not, and the next step', () => {
     const nextStep =
       'Once all nodes support it, run npx --no conclave backup FILE && npx --no conclave upgrade';
-    expect(hints(1, 2, 1)).toEqual([
-      `an upgrade is in progress: n2 supports data format 2, n1 and n3 do not. ${nextStep}`,
+    expect(hints(12, 13, 12)).toEqual([
+      `an upgrade is in progress: n2 supports data format 13, n1 and n3 do not. ${nextStep}`,
     ]);
-    expect(hints(2, 2, null)).toEqual([
-      `an upgrade is in progress: n1 and n2 support data format 2, n3 is down. ${nextStep}`,
+    expect(hints(13, 13, null)).toEqual([
+      `an upgrade is in progress: n1 and n2 support data format 13, n3 is down. ${nextStep}`,
     ]);
   });
 
   it('are empty while newly started nodes have not yet applied the finished upgrade', () => {
-    const versions = { writes: 1, behaviour: 1, highestReadable: 2 };
+    const versions = { writes: 12, behaviour: 12, highestReadable: 13 };
     const starting = { members, versions, incarnation: null };
     const startingNodes = [up('n1', starting), up('n2', { ...starting, role: 'leader' }), up('n3', starting)];
     expect(judgeCluster(startingNodes).hints).toEqual([]);
 
-    const upgradedNode = up('n1', { members, versions: { ...versions, writes: 2 } });
+    const upgradedNode = up('n1', { members, versions: { ...versions, writes: 13 } });
     expect(judgeCluster([upgradedNode, ...startingNodes.slice(1)]).hints).toEqual([]);
   });
 
   it('suggest "upgrade" once all nodes support a newer format than the one in use', () => {
-    expect(hints(2, 2, 2)).toEqual([
-      'all nodes support data format 2, but still use format 1. To switch, run npx --no conclave backup FILE && npx --no conclave upgrade',
+    expect(hints(13, 13, 13)).toEqual([
+      'all nodes support data format 13, but still use format 12. To switch, run npx --no conclave backup FILE && npx --no conclave upgrade',
     ]);
   });
 
   it('list the commands that fix outdated and unreachable nodes after a refused upgrade', () => {
     const supporting = (highestReadable: number) => ({
       members,
-      versions: { writes: 1, behaviour: 1, highestReadable },
+      versions: { writes: 12, behaviour: 12, highestReadable },
     });
     const unit = 'conclave@n1.service';
     expect(
-      stepsBeforeUpgrade([up('n1', { ...supporting(2), unit }), up('n2', supporting(1)), down('n3')]),
+      stepsBeforeUpgrade([up('n1', { ...supporting(13), unit }), up('n2', supporting(12)), down('n3')]),
     ).toEqual([
       'Install the new version on the machine of n2, then restart the node: systemctl restart conclave@n2',
       'To keep n3, start it on its machine: systemctl start conclave@n3',
       'If it is permanently lost, remove it: npx --no conclave members remove n3',
     ]);
-    expect(stepsBeforeUpgrade([up('n1', supporting(2)), up('n2', supporting(2)), keyRejected('n3')])).toEqual(
-      ["n3: 127.0.0.1:8003 rejected this command's key"],
-    );
+    expect(
+      stepsBeforeUpgrade([up('n1', supporting(13)), up('n2', supporting(13)), keyRejected('n3')]),
+    ).toEqual(["n3: 127.0.0.1:8003 rejected this command's key"]);
   });
 });

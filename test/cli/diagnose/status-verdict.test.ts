@@ -50,15 +50,6 @@ describe('judgeCluster with uploaded files, which every node should have a copy 
       'cannot lose another node: n1 still lacks 1 file, n2 still lacks 1 file',
     ],
     [
-      'nodes of release 0.4.0 report only the number of missing files',
-      [
-        up('n1', { files: { count: 5_000, bytes: 9, missing: 4 } }),
-        leaderWith({ files: { count: 5_000, bytes: 9, missing: 4 } }),
-        up('n3', hasAll),
-      ],
-      'cannot lose another node: n1 still lacks 4 files, n2 still lacks 4 files',
-    ],
-    [
       'a node has lost its data folder, and with it its files',
       [
         up('n1', { ...hasAll, folderGone: true }),

@@ -20,15 +20,15 @@ describe('refuseBothRoles', () => {
 });
 
 describe('guestObstacles', () => {
-  it("advises an upgrade if the cluster's rules have no guests", () => {
-    const facts = new Chat({}, { version: 11 }).machine.exportViews().facts();
+  it('advises to close sign-up if it is open', () => {
+    const facts = new Chat().machine.exportViews().facts();
     const gus = { id: 'U1', name: 'gus', displayName: '', mail: '', category: 'guest' } as const;
     const choices = { samePersonNames: null, takeNames: false, asGuests: ['gus'] };
     const plan = planFor({ origin: 'slack T1', people: [gus], rooms: [] }, facts, choices);
 
     const commands = { cluster: (words: string) => words, importAgain: () => '' };
-    expect(guestObstacles(plan, facts, commands)).toEqual([
-      expect.stringMatching(/not support guests.*upgrade$/),
-    ]);
+    expect(guestObstacles(plan, facts, commands).join('\n')).toMatch(
+      /Sign-up is open[^]*registration invited/,
+    );
   });
 });

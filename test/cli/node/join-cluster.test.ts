@@ -50,7 +50,7 @@ describe('joinCluster', () => {
   const startable = () => ({
     dataDir,
     configured: undefined,
-    reads: { lowest: 1, highest: 1 },
+    reads: { lowest: 1, highest: 12 },
     checkCanStart: () => Promise.resolve(),
   });
 
@@ -70,7 +70,7 @@ describe('joinCluster', () => {
     const thisMachine = {
       dataDir: '/nowhere',
       configured: undefined,
-      reads: { lowest: 1, highest: 1 },
+      reads: { lowest: 1, highest: 12 },
       checkCanStart,
     };
     await expect(joinCluster(nodeId('n4'), { join: memberAddress }, thisMachine)).rejects.toThrow(
@@ -81,7 +81,7 @@ describe('joinCluster', () => {
 
   it("refuses to join if the cluster's memory limit exceeds the heap, and suggests fixes", async () => {
     const checkCanStart = (): Promise<void> => Promise.resolve();
-    const reads = { lowest: 1, highest: 5 };
+    const reads = { lowest: 1, highest: 12 };
     const thisMachine = {
       dataDir,
       configured: undefined,
@@ -93,16 +93,19 @@ describe('joinCluster', () => {
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const join = () => joinCluster(nodeId('n4'), { join: memberAddress, ...addresses }, thisMachine);
 
-    status = { ...status, room, versions: { writes: 5, behaviour: 5, highestReadable: 5 } };
+    status = { ...status, room };
     // The chat may use 45 % of the heap of 1,000 MB. The advice aims for 35 %, and 900 / 0.35 is 2,572.
     await expect(join()).rejects.toThrow(
       'n4 has too little memory to join: the chat may use 900 MB, but this process can hold only 450 MB. ' +
         'Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=2572, or lower the limit first: npx --no conclave limits memoryMB=450',
     );
+  });
 
-    // Before version 5 the limit cannot be lowered, so the node may join.
-    status = { ...status, versions: { writes: 4, behaviour: 4, highestReadable: 4 } };
-    await expect(join()).resolves.toBeDefined();
+  it('refuses to join through a member that is too old', async () => {
+    status = { ...status, version: '1.1.0', versions: { writes: 11, behaviour: 11, highestReadable: 11 } };
+    await expect(joinCluster(nodeId('n4'), { join: memberAddress }, startable())).rejects.toThrow(
+      'n1 runs Conclave 1.1.0, which is too old',
+    );
   });
 
   it.each([
@@ -114,7 +117,7 @@ describe('joinCluster', () => {
     const thisMachine = {
       dataDir,
       configured: undefined,
-      reads: { lowest: 1, highest: 1 },
+      reads: { lowest: 1, highest: 12 },
       checkCanStart,
     };
     const { sentences } = await joinCluster(
@@ -138,7 +141,7 @@ describe('joinCluster', () => {
       publicUrl: 'https://chat.example.com',
     };
     const checkCanStart = (): Promise<void> => Promise.resolve();
-    const thisMachine = { dataDir, configured, reads: { lowest: 1, highest: 1 }, checkCanStart };
+    const thisMachine = { dataDir, configured, reads: { lowest: 1, highest: 12 }, checkCanStart };
     for (const options of [{}, { client: '192.0.2.14:6667' }]) {
       const { config } = await joinCluster(nodeId('n4'), { join: memberAddress, ...options }, thisMachine);
       expect(config.nodes.at(-1)).toMatchObject({ clientTls: address(6697), https: address(8443) });
@@ -157,7 +160,7 @@ describe('joinCluster', () => {
     const thisMachine = {
       dataDir,
       configured: undefined,
-      reads: { lowest: 1, highest: 1 },
+      reads: { lowest: 1, highest: 12 },
       checkCanStart,
     };
     const { sentences, config } = await joinCluster(

@@ -12,6 +12,7 @@ import { BoundedCache } from '../../../src/base/caches.ts';
 import type { SuspendedFeatures } from '../../../src/chat/state/settings-and-hooks.ts';
 import type { IntegrationViews } from '../../../src/chat/views/integration-views.ts';
 import { statusSource, type StatusParts } from '../../../src/node/monitoring/node-status-source.ts';
+import { HEALTH } from '../../transport/http/stub-status.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { emptyStatus, type NodeSnapshot } from '../../../src/raft/driver/node-status.ts';
 import { initialMember } from '../../../src/raft/driver/members-payload.ts';
@@ -29,7 +30,7 @@ const viewsWith = (changes: Partial<StatusParts['views']>): StatusParts['views']
   ({
     counts: () => ({ accounts: 1, messages: 2 }),
     memoryUse: () => ({ usedBytes: 1, limitBytes: 100 }),
-    integrations: () => null,
+    integrations: () => ({ undecided: { push: false, webhooks: 0 } }),
     ...changes,
   }) as StatusParts['views'];
 
@@ -68,6 +69,7 @@ function source(
     unreached: { list: [] },
     folder: { aside: () => ({ files: 0, bytes: 0 }), isGone: () => false },
     keys: () => null,
+    health: () => HEALTH,
     tickMs: 10,
     electionTimeoutMs: 300,
     ...changes,

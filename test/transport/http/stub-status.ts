@@ -1,13 +1,34 @@
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 
+/** The fields of a healthy node's status that `conclave doctor` checks. */
+export const HEALTH = {
+  disk: null,
+  slowSyncMs: null,
+  certificateEndsAt: null,
+  certificateDoubt: null,
+  openFiles: { limit: null, clients: 10_000 },
+  backupAt: '2026-11-22T10:30:00.000Z',
+  backupsKnownSince: '2026-11-22T10:00:00.000Z',
+  nightlyBackup: null,
+  folderIsMountPoint: false,
+  files: { count: 0, bytes: 0, missing: 0 },
+  heap: { limitBytes: 2 ** 32, maxChatBytes: 2 ** 31 },
+  isStarting: false,
+  postponedRemovals: [],
+  history: null,
+  whenFull: 'delete-oldest',
+  limitUsage: [],
+} satisfies Partial<NodeStatus>;
+
 /** The status of a healthy follower, with the given overrides. */
 export function statusWith(changes: Partial<NodeStatus>): NodeStatus {
   return {
     node: 'n1',
-    version: '0.1.0',
+    version: '1.2.0',
     pid: 4711,
     startedAt: '2026-11-22T10:00:00.000Z',
     time: '2026-11-22T11:00:00.000Z',
+    isDateSettled: true,
     wrongClocks: [],
     unreached: [],
     clusterId: '00112233445566778899aabbccddeeff',
@@ -23,7 +44,7 @@ export function statusWith(changes: Partial<NodeStatus>): NodeStatus {
     durableIndex: 121,
     firstIndex: 1,
     snapshot: null,
-    versions: { writes: 1, behaviour: 1, highestReadable: 1 },
+    versions: { writes: 12, behaviour: 12, highestReadable: 12 },
     stateHash: '9f86d081884c7d65',
     incarnation: 3,
     members: [],
@@ -31,6 +52,7 @@ export function statusWith(changes: Partial<NodeStatus>): NodeStatus {
     disagreement: null,
     peers: [],
     connections: 2,
+    ircConnections: 0,
     accounts: 5,
     messages: 9,
     room: { usedBytes: 12_000, limitBytes: 1_000_000 },
@@ -39,6 +61,10 @@ export function statusWith(changes: Partial<NodeStatus>): NodeStatus {
     diskFull: false,
     folderGone: false,
     setAside: { files: 0, bytes: 0 },
+    caches: { usedBytes: 0, limitBytes: 0 },
+    keys: null,
+    ...HEALTH,
+    waitingSettings: [],
     alarms: [],
     ...changes,
   };

@@ -50,6 +50,7 @@ export function sampleWith(changes: Partial<Sample> & Pick<Sample, 'node'>): Sam
     connections: 0,
     sent: [],
     meters: { overMs: 100, commands: 0, committed: 0, commitMs: null, syncMs: null },
+    files: { count: 0, bytes: 0, missing: 0 },
     ...changes,
   };
 }

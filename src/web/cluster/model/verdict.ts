@@ -103,7 +103,7 @@ const fileCopiesOf = (view: ClusterView, nowMs: number): Copies =>
     view.nodes.flatMap((node) =>
       node.sample === null || presenceOf(view, node, nowMs) !== 'up'
         ? []
-        : [{ node: node.id, appliedIndex: node.sample.appliedIndex, files: node.sample.files ?? null }],
+        : [{ node: node.id, appliedIndex: node.sample.appliedIndex, files: node.sample.files }],
     ),
   );
 

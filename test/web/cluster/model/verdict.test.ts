@@ -42,9 +42,6 @@ it('a node that still lacks files does not count towards fault tolerance', () =>
   expect(headline(samples)).toBe(
     "leader n2, term 5, can't lose another node: n1 still lacks 1,203 files, n3 still lacks 1,203 files",
   );
-  expect(headline([n1, ...samples.slice(1)])).toBe(
-    "leader n2, term 5, can't lose another node: n3 still lacks 1,203 files",
-  );
 });
 
 it('a deposed leader without followers is not reported as the leader', () => {

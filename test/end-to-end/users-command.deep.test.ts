@@ -1,5 +1,5 @@
 /*
- * Tests `conclave people`, the operator's command for accounts. A device is one logged-in client of an
+ * Tests `conclave users` and its kin, the commands for accounts. A device is one logged-in client of an
  * account, and the journal is the audit log. A login with a one-time password has the new password as a
  * further field.
  */
@@ -16,14 +16,14 @@ let cluster: RealCluster;
 beforeAll(async () => {
   cluster = await RealCluster.launch();
   await until(
-    'the cluster supports conclave people',
-    async () => (await conclave.attempt(cluster, 'people', 'registration')).code === 0,
+    'the cluster accepts operator commands',
+    async () => (await conclave.attempt(cluster, 'users', 'registration')).code === 0,
   );
 });
 
 afterAll(() => cluster?.remove());
 
-const peopleOutput = (...args: readonly string[]) => conclave.quietly(cluster, 'people', ...args);
+const outputOf = (...args: readonly string[]) => conclave.quietly(cluster, ...args);
 
 /** Extracts the one-time password or invitation code from a command's output. */
 const codeIn = (text: string): string =>
@@ -39,7 +39,7 @@ async function sendCommand(line: string, node = 'n1'): Promise<string> {
 
 const loggedInReply = (name: string): string => `user : ${name} is now logged in`;
 
-describe('conclave people', () => {
+describe('conclave users', () => {
   it('resets a password, and logs the user out on all three devices', async () => {
     await sendCommand('1|ann|forgotten');
     const devices = await Promise.all(
@@ -55,7 +55,7 @@ describe('conclave people', () => {
       }),
     );
 
-    const oneTimePassword = codeIn(await peopleOutput('reset', 'ann'));
+    const oneTimePassword = codeIn(await outputOf('users', 'reset-password', 'ann'));
     for (const { notices } of devices)
       await until('the device is logged out', async () => notices.includes('logged-out operator'));
 
@@ -78,36 +78,36 @@ describe('conclave people', () => {
   it('lists, bans, unbans, logs out and deletes an account, and audits each change', async () => {
     const eve = await cluster.connect('n2');
     await eve.ask('1|eve|secret');
-    expect(await peopleOutput('list', 'ev')).toMatch(/^eve +online +1 /m);
-    expect(await peopleOutput('show', 'eve')).toContain('password=own');
+    expect(await outputOf('users', 'list', 'ev')).toMatch(/^eve +online +1 /m);
+    expect(await outputOf('users', 'show', 'eve')).toContain('password=own');
 
-    await peopleOutput('ban', 'eve', 'spam', 'for | everybody');
+    await outputOf('users', 'ban', 'eve', 'spam', 'for | everybody');
     expect(await eve.nextLine()).toBe('You have been logged out: an operator has ended your login');
     expect(await eve.ask('0|eve123|secret')).toBe(
       '[an operator has closed this account: spam for | everybody]',
     );
 
-    await peopleOutput('unban', 'eve');
+    await outputOf('users', 'unban', 'eve');
     expect(await eve.ask('0|eve123|secret')).toBe(loggedInReply('eve'));
 
-    await peopleOutput('logout', 'eve');
+    await outputOf('users', 'logout', 'eve');
     expect(await eve.nextLine()).toContain('an operator has ended your login');
 
-    await peopleOutput('delete', 'eve');
+    await outputOf('users', 'delete', 'eve');
     expect(await eve.ask('0|eve123|secret')).toContain('is not recognized');
 
-    const journal = await peopleOutput('journal');
+    const journal = await outputOf('audit', 'list');
     for (const action of ['ban', 'unban', 'users logout', 'delete'])
       expect(journal).toMatch(new RegExp(`this machine +${action} +eve`));
 
     // An unknown account or room is refused. `welcome` sets the rooms that new accounts join, and '' means
     // none.
-    const { code, stderr } = await conclave.attempt(cluster, 'people', 'ban', 'nobody');
+    const { code, stderr } = await conclave.attempt(cluster, 'users', 'ban', 'nobody');
     expect([code, stderr]).toEqual([1, 'conclave: Nothing was done: there is no account nobody.\n']);
-    expect((await conclave.exits(1, cluster, 'people', 'welcome', '#nosuch')).stderr).toBe(
+    expect((await conclave.exits(1, cluster, 'rooms', 'welcome', '#nosuch')).stderr).toBe(
       'conclave: Nothing was done: there is no room #nosuch.\n',
     );
-    expect(await peopleOutput('welcome', '')).toBe('New accounts join no room.\n');
+    expect(await outputOf('rooms', 'welcome', '')).toBe('New accounts join no room.\n');
   });
 
   it('lists rooms, and names the new owner of a room when its owner is deleted', async () => {
@@ -130,7 +130,9 @@ describe('conclave people', () => {
     for (let n = 0; n < 50; n += 1) await flood.ask(`3|reader|spam ${n}`);
     await friend.ask('3|reader|hello');
 
-    expect(await peopleOutput('clear', 'flood', 'sent')).toBe('Deleted 50 unread messages from flood.\n');
+    expect(await outputOf('users', 'delete-unread', 'flood', 'sent')).toBe(
+      'Deleted 50 unread messages from flood.\n',
+    );
     const reader = await cluster.connect('n3');
     await reader.ask('0|reader123|secret');
     expect(await reader.askAll('4|reader123')).toEqual([
@@ -145,41 +147,41 @@ describe('conclave people', () => {
     await zoe.ask('create|#zoe-room');
     await zoe.ask('3|#zoe-room|in the room');
     await zoe.ask('3|zoe|a note to myself');
-    const lines = (await peopleOutput('export', 'zoe')).trim().split('\n');
+    const lines = (await outputOf('users', 'export', 'zoe')).trim().split('\n');
     const records = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
     expect(records[0]).toMatchObject({ kind: 'account', name: 'zoe', password: 'own' });
     expect(records.filter(({ type }) => type === 'text').map(({ text }) => text)).toEqual([
       'in the room',
       'a note to myself',
     ]);
-    expect(await peopleOutput('journal')).toMatch(/export +zoe/);
+    expect(await outputOf('audit', 'list')).toMatch(/export +zoe/);
   });
 
   it('sets registration to invited, closed or open', async () => {
-    await peopleOutput('registration', 'invited');
+    await outputOf('users', 'registration', 'invited');
     expect(await sendCommand('1|max|secret')).toBe(
       '[accounts are created by invitation here: register|CODE|name|password]',
     );
 
-    const code = codeIn(await peopleOutput('invite', '--uses', '2', '--note', 'for the choir'));
+    const code = codeIn(await outputOf('invitations', 'create', '--uses', '2', '--note', 'for the choir'));
     // The columns are the invitation's number, its remaining uses, and its note.
-    expect(await peopleOutput('invitations')).toMatch(/^ *1 +2 +for the choir$/m);
+    expect(await outputOf('invitations', 'list')).toMatch(/^ *1 +2 +for the choir$/m);
     // The case of the code does not matter.
     expect(await sendCommand(`register|${code.toUpperCase()}|max|secret`)).toBe(
       'Success New Account Creation! Your new Account ID: max123',
     );
 
-    await peopleOutput('revoke', '1');
+    await outputOf('invitations', 'delete', '1');
     expect(await sendCommand(`register|${code}|moritz|secret`)).toContain('this invitation is not known');
 
-    await peopleOutput('registration', 'closed');
+    await outputOf('users', 'registration', 'closed');
     expect(await sendCommand('1|moritz|secret')).toContain(
       'only the operators of this server create accounts',
     );
-    const oneTimePassword = codeIn(await peopleOutput('add', 'moritz'));
+    const oneTimePassword = codeIn(await outputOf('users', 'create', 'moritz'));
     expect(await sendCommand(`0|moritz123|${oneTimePassword}|mine`)).toBe(loggedInReply('moritz'));
 
-    await peopleOutput('registration', 'open');
+    await outputOf('users', 'registration', 'open');
     expect(await sendCommand('1|lena|secret')).toContain('Success');
   });
 
@@ -188,13 +190,13 @@ describe('conclave people', () => {
     await conclave(cluster, 'limits', 'historyDays=900', 'fileMB=30');
     expect((await conclave.attempt(cluster, 'limits', 'historyDays=0')).code).not.toBe(0);
     const journal = await until('the journal has the change', async () => {
-      const text = await peopleOutput('journal');
+      const text = await outputOf('audit', 'list');
       return text.includes('limits') ? text : undefined;
     });
     expect(journal.match(/this machine +limits .*/g)).toEqual([
       expect.stringMatching(/ historyDays=900 fileMB=30$/),
     ]);
-    expect(await peopleOutput('invitations')).not.toContain('historyDays');
+    expect(await outputOf('invitations', 'list')).not.toContain('historyDays');
   });
 
   it('lets users change their own password, after which only the new one works', async () => {
