@@ -27,11 +27,10 @@
  *   entries. `bounds.ts` exempts what outlives a request, such as caches and unsent uploads.
  *
  * A second property floods through one member's webhooks, and checks that another user's oldest message and
- * file survive. Under version 8, the rules give all of a member's webhooks one share of the space. Under
- * version 7, each webhook has its own share, so only the node's limits protect other users. CI floods with
- * files under version 7. The deep run adds the other kinds of content under version 7, and files under
- * version 8. `test/chat/retention/webhook-shares.ci.test.ts` generates what one user and their webhooks can
- * do in a full chat. Others may lose only the documented shares, and a bystander must be able to upload.
+ * file survive. The rules give all of a member's webhooks one share of the space. CI floods with files, and
+ * the deep run also with texts. `test/chat/retention/webhook-shares.ci.test.ts` generates what one user and
+ * their webhooks can do in a full chat. Others may lose only the documented shares, and a bystander must be
+ * able to upload.
  *
  * CI runs the groups' hardest floods, and those in `stalls.ts`. There, many users send valid, large requests
  * that stall in one phase: the head, the body, the parser, the disk or the response. Such a flood fails
@@ -44,7 +43,6 @@
 
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -133,21 +131,18 @@ describe('valid, large requests that stall', () => {
   );
 });
 
-const WITH_SHARES = VERSION_WITH.sharesByCreator;
-const SHARE_VERSIONS = IS_DEEP ? [WITH_SHARES - 1, WITH_SHARES] : [WITH_SHARES - 1];
-
-describe.each(SHARE_VERSIONS)("a flood through one member's webhooks, under version %i", (version) => {
+describe("a flood through one member's webhooks", () => {
   let stage: Stage;
   let shares: WebhookShares;
   beforeAll(async () => {
-    stage = await Stage.open(program, { version });
+    stage = await Stage.open(program);
     shares = new WebhookShares(stage);
     await shares.prepare();
   });
   afterAll(() => stage.close());
 
-  // It takes far fewer files than texts to exceed a share. The node limits texts alike under both versions.
-  it.each(IS_DEEP && version < WITH_SHARES ? CONTENT_KINDS : (['files'] as const))(
+  // It takes far fewer files than texts to exceed a share.
+  it.each(IS_DEEP ? CONTENT_KINDS : (['files'] as const))(
     "displaces no other user's messages or files with %s",
     async (content) => {
       // Each run leaves its posts behind, so a failure cannot be shrunk.

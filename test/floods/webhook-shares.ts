@@ -1,7 +1,6 @@
 /*
- * Whose data survives a flood through one member's webhooks. Before version 8 of the rules, each webhook has
- * a share of its own, so only the node's limits for their creator protect everybody else. From then on, the
- * node accepts any number of files, and the rules keep them within one share.
+ * Whose data survives a flood through one member's webhooks. The node accepts any number of files, and the
+ * rules keep them within one share.
  */
 
 import fc from 'fast-check';

@@ -100,7 +100,7 @@ export async function fuzzImports(random: Random, tally: Tally): Promise<void> {
       // Unchanged, each export has a room and a direct conversation.
       const path = await zip(scratch, contents);
       const { machine } = await importAndRestore(path);
-      expect(machine.people()?.lastConversationIndex).toBe(2);
+      expect(machine.people().lastConversationIndex).toBe(2);
 
       const intact = readFileSync(path);
       for (let input = 0; input < DAMAGED_ZIP_INPUTS; input += 1) {

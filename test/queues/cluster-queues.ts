@@ -158,8 +158,8 @@ export const ircEvents: QueueUnderTest = {
         const why = `${id}`.padEnd(bytes);
         otherNodes.broadcast(
           owner % 2 === 0
-            ? { kind: 'quit', name: `user${owner}`, user: '', realName: '', why }
-            : { kind: 'why', deed: `by ${owner} deleted ${id}`, why },
+            ? { kind: 'quit', name: `user${owner}`, account: owner, user: '', realName: '', why }
+            : { kind: 'why', deed: `by ${owner} deleted ${id}`, why, after: 0 },
         );
       },
       relieve: (count) => peer.release(count),
@@ -189,7 +189,7 @@ export const resetMessages: QueueUnderTest = {
       meter: () => resets.messagesMeter,
       offer({ id, owner, bytes }) {
         recipient = nodeId(`n${owner}`);
-        resets.begin(`${id}`.padEnd(bytes));
+        resets.begin(`${id}`.padEnd(bytes), undefined, 1);
       },
       relieve: (count) => peers.release(count),
     };

@@ -13,7 +13,7 @@ import {
 import type { HookSource } from '../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../src/transport/pipe/secret-hashes.ts';
 import { SingleSignOn } from '../../src/transport/sso/single-sign-on.ts';
-import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
+import { EMPTY_CHAT, adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from '../transport/webhooks/stub-hook.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import {
@@ -194,7 +194,7 @@ const UNKNOWN_FILE = `GET /files/${'0'.repeat(32)}/name`;
 /** Starts a server at which a request for an unknown file waits at the gate. */
 function startWithSlowFiles(cluster: Gate): ReturnType<typeof startServer> {
   return startServer({
-    files: { store: null as never, views: () => null, untilCurrent: () => cluster.wait() },
+    files: { store: null as never, views: () => EMPTY_CHAT.files(), untilCurrent: () => cluster.wait() },
   });
 }
 

@@ -135,7 +135,7 @@ describe('FileStore after a file was deleted', () => {
   });
 });
 
-describe('FileStore under version 7, after a majority missed a deletion', () => {
+describe('FileStore, after a majority missed a deletion', () => {
   /**
    * ann sets and removes her profile picture in a real chat, while no store reads the log. So only the chat's
    * state knows that the ticket is used (`isSpent`). Returns the cluster time at which the ticket was issued.
@@ -143,9 +143,9 @@ describe('FileStore under version 7, after a majority missed a deletion', () => 
   async function sendAndDeleteUnseen(): Promise<number> {
     await open(3);
     const users = new NamedUsers(['ann'], { version: NEWEST });
-    const files = users.chat.machine.files()!;
+    const files = users.chat.machine.files();
     stores.isSpent = (...ticket) => files.isSpent(...ticket);
-    const ticket = { account: users.account('ann'), clusterMs: files.ticketClusterMs! };
+    const ticket = { account: users.account('ann'), clusterMs: files.ticketClusterMs };
     const upload = await stores.upload('n1', ID, body('invoice'), 1, Date.now(), ticket.clusterMs);
     // The cluster time travels with the copies.
     expect(await stores.at('n2').ensureReplicated(ID, 1)).toMatchObject({ clusterMs: ticket.clusterMs });

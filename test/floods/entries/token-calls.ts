@@ -1,6 +1,5 @@
 /* The calls of Slack's and Mattermost's APIs that add no post: lookups, edits, a test and the logout. */
 
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import type { Entry, Group } from '../flood.ts';
 import { httpEntry, httpSize, type HttpRequest } from './http-requests.ts';
 import { ATTACHMENTS, SLACK_MESSAGE } from './slack-message.ts';
@@ -50,7 +49,7 @@ const ENTRIES: readonly Entry[] = [
   mattermost('GET', '/teams/name/:team/channels/name/:channel'),
   mattermost('GET', '/teams/:team/channels/name/:channel'),
   mattermost('POST', '/users/logout'),
-  ...EDITS.map((entry) => ({ ...entry, sinceVersion: VERSION_WITH.postEdits })),
+  ...EDITS,
 ];
 
 /** These share their limits and their reading of bodies with posts, whose group tries all other choices. */

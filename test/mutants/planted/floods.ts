@@ -1,7 +1,6 @@
 import { shippedBy, type Mutant } from '../mutant.ts';
 
 const heldBy = 'test/floods/floods.deep.test.ts';
-const CI_FLOODS = 'test/floods/floods.ci.test.ts';
 const inRelease070 = shippedBy('Conclave', '0.7.0');
 
 /** Planted bugs by which a flood exhausts a node, or harms other users. The generated floods find them. */

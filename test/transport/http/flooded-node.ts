@@ -76,7 +76,7 @@ export async function startNode(options: Partial<HttpServerOptions> = {}, hooks:
     files,
     hooks: {
       views: () => ({
-        hook: (key) => (keys.has(key) ? { ...STUB_HOOK, hasRichPosts: true } : null),
+        hook: (key) => (keys.has(key) ? STUB_HOOK : null),
         hasAccount: () => false,
       }),
       isCurrentWithin: async () => true,

@@ -24,7 +24,7 @@ import {
 import { STUB_HOOK } from '../webhooks/stub-hook.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { statusWith } from './stub-status.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { EMPTY_CHAT, adminSourceWith } from './admin/stub-admin-source.ts';
 
 /** The server closes a connection that is idle for this long, unless its route extends the timeout. */
 const CLOSED_AFTER_MS = 10_000;
@@ -57,7 +57,7 @@ const partitionedNode: HttpServerOptions = {
           byName: () => null,
           roomsOwnedBy: () => [],
         }) as unknown as PeopleViews,
-      conversations: () => null,
+      conversations: () => EMPTY_CHAT.conversations(),
       wallTimeMs: Date.now,
       operate: neverAnswer,
     },
@@ -75,7 +75,7 @@ const partitionedNode: HttpServerOptions = {
     wallTimeMs: Date.now,
     nodeCommands: { submit: neverAnswer },
   },
-  files: { store: {} as FileStore, views: () => null },
+  files: { store: {} as FileStore, views: () => EMPTY_CHAT.files() },
   maxConnections: 64,
 };
 
@@ -92,6 +92,7 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /members': MEMBER,
   'POST /members/:id/replace': MEMBER,
   'POST /limits': { rooms: 2, fileMB: 2 },
+  'POST /settings': { teamName: 'Acme' },
   'POST /hooks/:code': { text: 'disk full' },
   'POST /api/:method': { text: 'disk full' },
   'POST /api/v4/posts': { message: 'disk full' },
@@ -134,7 +135,7 @@ describe('HTTP idle timeout', () => {
       if (method === 'GET' || method === 'HEAD' || url === '/files' || /\/(unsay|purge)$/.test(url)) continue;
       // Dry runs, and counting and deleting messages by date, report progress too.
       if (url.endsWith('/dry-run') || url.startsWith('/messages/')) continue;
-      // Imports are refused at once, because this cluster's version does not support them.
+      // Imports are refused at once by the stub.
       if (url.startsWith('/import')) continue;
       // Restarts, links to the replay and the confirmation of a backup involve no other node.
       if (/\/restart(-check)?$/.test(url) || url.startsWith('/replay') || url === '/backup/confirm') continue;
@@ -201,7 +202,7 @@ describe('HTTP idle timeout', () => {
               webhooksBy: () => [],
               presentOwnersOf: () => null,
             }) as unknown as PeopleViews,
-          conversations: () => null,
+          conversations: () => EMPTY_CHAT.conversations(),
           wallTimeMs: Date.now,
           operate: (_operator, _command, done) =>
             void setTimeout(done, 12_000, 'done', { kind: 'ordered', subject: 'zoe', count: 3 }),

@@ -10,7 +10,6 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';
 import {
@@ -32,7 +31,7 @@ import {
 import { SingleSignOn } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './stub-status.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { EMPTY_CHAT, adminSourceWith } from './admin/stub-admin-source.ts';
 import { RIGHT_CLOCK } from '../../support/right-clock.ts';
 
 const HTTP_API = readFileSync(new URL('../../../docs/reference/http-api.md', import.meta.url), 'utf8');
@@ -128,16 +127,16 @@ const DISGUISED: Readonly<Record<string, Caller>> = {
 const options: HttpServerOptions = {
   address: { host: '127.0.0.1', port: 0 },
   source: { status: () => statusWith({ stateHash: 'abcd' }), ready: () => ({ ready: true, why: '' }) },
-  admin: adminSourceWith({ sharedSettings: () => ({ stored: null, nodes: [] }) }),
+  admin: adminSourceWith(),
   metrics: { scrape: async () => ({ type: 'text/plain', text: '' }), countResponse: () => undefined },
   events: { subscribe: () => () => undefined },
   hooks: {
-    views: () => null,
+    views: () => EMPTY_CHAT.integrations(),
     isCurrentWithin: async () => true,
     wallTimeMs: Date.now,
     nodeCommands: { submit: (_body, done) => done('refused') },
   },
-  files: { store: {} as FileStore, views: () => null },
+  files: { store: { clock: { dateMs: Date.now } } as FileStore, views: () => EMPTY_CHAT.files() },
   logins: new SingleSignOn({
     provider: () => ({
       issuer: '',
@@ -198,18 +197,8 @@ describe('the request bodies in docs/reference/http-api.md', () => {
   let server: HttpServer;
 
   beforeAll(async () => {
-    // Routes look at the body only once the chat has views and shared settings.
-    const views = {
-      rules: NEWEST,
-      byName: () => null,
-      writtenBy: () => ({ next: () => ({ done: true, value: [] }) }),
-    } as never;
     server = await startHttpServer({
       ...options,
-      admin: adminSourceWith({
-        sharedSettings: () => ({ stored: {}, nodes: [] }),
-        people: { ...options.admin.people, views: () => views },
-      }),
       findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
       operatorKeySource: 'folder',
     });

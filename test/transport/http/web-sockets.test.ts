@@ -22,8 +22,8 @@ let port: number;
 let readers = 0;
 
 beforeAll(async () => {
-  // A real chat server, on version 1 of the chat rules and with at most 8 connections.
-  node = await serveChat(1, 8);
+  // A real chat server with at most 8 connections.
+  node = await serveChat(undefined, 8);
   server = createServer();
   const nodes = [
     { id: 'n1', url: 'https://chat.example.com', isPublic: true as const },

@@ -4,14 +4,13 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { roomMethods } from '../../../src/client/room-methods.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { IrcChat } from './irc-harness.ts';
 
 const PASSWORD = 'a-rather-long-password';
 
 test('an added user joins on IRC and is told by whom, also after an absence', async () => {
-  const chat = await IrcChat.start(NEWEST);
+  const chat = await IrcChat.start();
   onTestFinished(() => chat.stop());
   const address = { host: '127.0.0.1', port: chat.pipePort };
   const [ann, signUp] = [await LineClient.connect(address), await LineClient.connect(address)];

@@ -2,8 +2,7 @@
  * The chat's features as IRC clients see them. Most tests share one chat, so each uses its own room and
  * nicks.
  *
- * A temporary account has no password. `CS` and `NS` are short for ChanServ and NickServ. `IrcChat.start(5)`
- * starts a separate chat on version 5 of the chat rules, and `NEWEST` is the newest version.
+ * A temporary account has no password. `CS` and `NS` are short for ChanServ and NickServ.
  *
  * IRC reply numbers: 301 user is away, 306 marked as away, 324 room modes, 366 end of member list (JOIN is
  * done), 404 cannot send, 422 no MOTD (registration is done), 473 invite-only room, 482 not a room operator.
@@ -12,7 +11,6 @@
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { removalCommands } from '../../../src/node/history/purge-messages.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { blocking } from '../../chat/views/blocking-views.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
@@ -364,7 +362,7 @@ test('missed messages arrive in a chathistory batch, so that bots can ignore old
 });
 
 test("a purge of a user's messages is announced in a server NOTICE", async () => {
-  const ownChat = await IrcChat.start(NEWEST);
+  const ownChat = await IrcChat.start();
   const [ann, eve] = [await ownChat.logIn('ann9'), await ownChat.logIn('eve9')];
   ann.send('JOIN #clean');
   await ann.until(/ 366 /);
@@ -373,9 +371,9 @@ test("a purge of a user's messages is announced in a server NOTICE", async () =>
   const account = ownChat.machine.credentialById('eve9123')!.account;
 
   // Submit the commands with which an operator's purge removes all of eve's messages.
-  const written = ownChat.machine.people()!.writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
+  const written = ownChat.machine.people().writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
   const messagesOfEve = written.done === true ? written.value : [];
-  const last = ownChat.machine.conversations()!.last;
+  const last = ownChat.machine.conversations().last;
   for (const command of removalCommands(account, messagesOfEve, { last }))
     ownChat.node.submit(command, () => undefined);
   await ann.until(/^:n1\.conclave NOTICE #clean :an operator removed what eve9 wrote from \d+ to \d+$/);
@@ -383,7 +381,7 @@ test("a purge of a user's messages is announced in a server NOTICE", async () =>
 });
 
 test('the server kicks a member whose access a newer import revokes', async () => {
-  const ownChat = await IrcChat.start(NEWEST);
+  const ownChat = await IrcChat.start();
   const [ann, eve] = [await ownChat.logIn('ann9'), await ownChat.logIn('eve9')];
   const [owner, member] = ['ann9', 'eve9'].map(
     (name) => ownChat.machine.credentialById(`${name}123`)!.account,
@@ -415,8 +413,8 @@ test('the server kicks a member whose access a newer import revokes', async () =
   await ownChat.stop();
 });
 
-test('modes +m, +t and +v restrict writing and topic changes in rules version 5', async () => {
-  const ownChat = await IrcChat.start(5);
+test('modes +m, +t and +v restrict writing and topic changes', async () => {
+  const ownChat = await IrcChat.start();
   const [ann, bob] = [await ownChat.logIn('ann'), await ownChat.logIn('bob')];
   // The welcome and ChanServ's help announce the modes.
   expect(ann.lines.join('\n')).toMatch(/ CHANMODES=b,,,imnst .* PREFIX=\(ov\)@\+ /s);
@@ -505,7 +503,7 @@ test('a kicked user can rejoin, and MARKREAD never moves backwards', async () =>
 });
 
 test('ChanServ TALK opens a group conversation, which cannot be joined by name', async () => {
-  const ownChat = await IrcChat.start(5);
+  const ownChat = await IrcChat.start();
   const [ann, bob, zoe] = [
     await ownChat.logIn('ann'),
     await ownChat.logIn('bob'),
@@ -536,7 +534,7 @@ test('ChanServ TALK opens a group conversation, which cannot be joined by name',
 });
 
 test('an archived room shows as +m and rejects messages with the reason', async () => {
-  const ownChat = await IrcChat.start(5);
+  const ownChat = await IrcChat.start();
   const [ann, bob] = [await ownChat.logIn('ann', { password: '' }), await ownChat.logIn('bob')];
   for (const client of [ann, bob]) {
     client.send('JOIN #old');
@@ -557,7 +555,7 @@ test('an archived room shows as +m and rejects messages with the reason', async 
 });
 
 test("a room operator can REDACT others' messages, and an app password only logs in", async () => {
-  const ownChat = await IrcChat.start(5);
+  const ownChat = await IrcChat.start();
   const capabilities = 'message-tags draft/message-redaction';
   const [ann, bob] = [
     await ownChat.logIn('ann', { capabilities }),

@@ -260,7 +260,7 @@ test('RENAME and REDACT relay their reasons, and RENAME may change only the case
   await plain.until(/^:karl!karl@conclave JOIN #new$/);
 
   // `id` is the chat's newest message ID, so the next message gets `id + 1`.
-  const id = chat.machine.conversations()?.last ?? 0;
+  const id = chat.machine.conversations().last ?? 0;
   owner.send('PRIVMSG #new :oops', `REDACT #new ${id + 1} :typo`);
   await owner.until(new RegExp(`^:jana!jana@conclave REDACT #new ${id + 1} typo$`));
 });

@@ -7,7 +7,6 @@
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { until } from '../../support/until.ts';
 import { IrcChat } from './irc-harness.ts';
 
@@ -15,7 +14,7 @@ let chat: IrcChat;
 let ann: DeviceClient;
 
 beforeEach(async () => {
-  chat = await IrcChat.start(NEWEST);
+  chat = await IrcChat.start();
   ann = createClient({ nodes: [`127.0.0.1:${chat.pipePort}`], as: 'device', flags: true });
   await ann.createAccount('ann');
 });
@@ -87,7 +86,7 @@ it('INVITE takes a display name', async () => {
 
 /** The entries of Activity that ben has read individually. */
 const openedByBen = (): readonly number[] =>
-  chat.machine.conversations()!.activityMarks(chat.machine.credentialById('ben123')!.account).opened;
+  chat.machine.conversations().activityMarks(chat.machine.credentialById('ben123')!.account).opened;
 
 it('a comment that mentions or answers the user is read in Activity once IRC has shown it', async () => {
   await ann.createRoom('#hall');

@@ -1,11 +1,10 @@
 /* In a nearly full chat, no line announces a deleted message. IRC clients must still remove it. */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { IrcChat } from './irc-harness.ts';
 
 it.each(['#hall', 'bob'])('a full chat sends REDACT to both users for a message to %s', async (target) => {
-  const chat = await IrcChat.start(NEWEST);
+  const chat = await IrcChat.start();
   onTestFinished(() => chat.stop());
   const options = { capabilities: 'message-tags draft/message-redaction' };
   const [ann, bob] = [await chat.logIn('ann', options), await chat.logIn('bob', options)];

@@ -25,7 +25,7 @@ beforeAll(() => {
   // The block hides only what bob writes from now on. ann then marks the whole room as read.
   ann.send('block|bob');
   bob.send(...Array.from({ length: HIDDEN_MESSAGES }, () => '3|#tea|hidden'));
-  ann.send(`read|#tea|${harness.cluster.machine.conversations()!.last}`, 'bye');
+  ann.send(`read|#tea|${harness.cluster.machine.conversations().last}`, 'bye');
 });
 
 afterEach(() => void vi.restoreAllMocks());

@@ -51,7 +51,7 @@ test('missed and unconfirmed messages arrive at the next login, and confirmed on
   owner.send('PRIVMSG #away :one');
   await first.until(/ PRIVMSG #away one$/);
   // The client confirms this message, but not the next one.
-  const { last } = chat.machine.conversations()!;
+  const { last } = chat.machine.conversations();
   await until('the first message is confirmed', async () => first.confirmedUpTo >= last || undefined);
   first.answersPings = false;
   owner.send('PRIVMSG #away :two');
@@ -236,7 +236,7 @@ test('QUIT triggers a last receipt, so that the next connection repeats no messa
   await zoe.until(/ PRIVMSG #busy two$/);
   zoe.send('QUIT');
   await zoe.closed();
-  expect(zoe.confirmedUpTo).toBe(chat.machine.conversations()?.last);
+  expect(zoe.confirmedUpTo).toBe(chat.machine.conversations().last);
 });
 
 test('TLS records hold at most 1,024 bytes, which is all that Limnoria reads at a time', async () => {

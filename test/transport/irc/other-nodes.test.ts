@@ -15,7 +15,7 @@ import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');
 /** The event `why` carries a reason. Its field `deed` names the action: ann leaves #tea. */
-const PART_REASON: IrcEvent = { kind: 'why', deed: 'leaves ann #tea', why: 'enough' };
+const PART_REASON: IrcEvent = { kind: 'why', deed: 'leaves ann #tea', why: 'enough', after: 0 };
 
 /** Two fake peers. A send stays pending until the test calls its `done`. */
 class FakePeers {
@@ -58,11 +58,11 @@ test('broadcast keeps one request in flight per node, and batches later events',
   }
 
   const events = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
-  // The first event went out at once, 1,729 more fitted the queue, and the rest were dropped. A request
-  // carries up to 100 events, so each of the 2 nodes gets 1 + 18 requests.
-  expect(events).toHaveLength(1_730);
-  expect(sent).toHaveLength(2 * 19);
-  expect(otherNodes.meter.dropped).toBe(2 * (2_000 - 1_730));
+  // The first event went out at once, 1,691 more fitted the queue, and the rest were dropped. A request
+  // carries up to 100 events, so each of the 2 nodes gets 1 + 17 requests.
+  expect(events).toHaveLength(1_692);
+  expect(sent).toHaveLength(2 * 18);
+  expect(otherNodes.meter.dropped).toBe(2 * (2_000 - 1_692));
 });
 
 test('broadcast stops waiting for a silent node, and skips a failed node for a while', async () => {
@@ -117,10 +117,10 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
     context,
     JSON.stringify([
       { kind: 'later', of: 'a newer release' },
-      { kind: 'why', deed: 'leaves bob #tea', why: 'x'.repeat(2_000) },
+      { kind: 'why', deed: 'leaves bob #tea', why: 'x'.repeat(2_000), after: 0 },
       PART_REASON,
-      { kind: 'guest', name: 'Dora', user: 'd', realName: 'Dora' },
-      { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye' },
+      { kind: 'guest', name: 'Dora', account: 4, user: 'd', realName: 'Dora' },
+      { kind: 'gone', name: 'Dora', account: 4, user: 'd', realName: 'Dora', why: 'Quit: bye' },
       { kind: 'read', account: 'ann', conversation: 'bob~2', timeMs: 900 },
     ]),
   );
@@ -130,7 +130,7 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   expect(records.reasonFor('leaves bob #tea', 1_000)).toBe('');
   expect(records.temporaryAccount('dora')).toBeUndefined();
   expect(records.departures('dora')).toEqual([
-    { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
+    { kind: 'gone', name: 'Dora', account: 4, user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
   expect(findReadMark(context, 'ann', 'bob~2')).toBe(900);
 

@@ -166,36 +166,3 @@ describe.each([
     expect(await nodes.ask(ann)).toContain(' QUIT :the account was deleted\r\n');
   });
 });
-
-// A node of release 0.7.0 stores a reason under a key such as `leaves bob #board`, which does not identify
-// the account that acted. It shows that reason whoever did the action.
-describe('reasons in a cluster with a node of 0.7.0', () => {
-  it('are ignored if that node sends them, because it does not name the account', async () => {
-    const { nodes, ann, zoe, bob, kim, id } = await openBoard();
-    // These are the events with which such a node sends a reason. `deed` is the key of the action.
-    for (const deed of [`deleted ${id}`, 'leaves bob #board', 'renamed #board'])
-      nodes.receive(0, { kind: 'why', deed, why: 'forged' });
-    nodes.receive(0, { kind: 'gone', name: 'kim', user: 'kim', realName: 'kim', why: 'forged' });
-
-    bob.send(`delete|${id}`, 'leave|#board');
-    await nodes.settle();
-    kim.send('4|kim123', '5|kim123');
-    zoe.send('room|#board|name|#council');
-    await nodes.settle();
-
-    expect(ann.received).toMatch(/ REDACT .* PART .* QUIT .* RENAME /s);
-    expect(ann.received).not.toContain('forged');
-  });
-
-  it('are never sent under the keys that such a node uses', async () => {
-    const { nodes, id } = await openBoard();
-    const kim = await nodes.logIn('kim');
-    await nodes.ask(kim, `REDACT #board ${id} :a`, 'KICK #board bob :b', 'RENAME #board #b :c', 'PART #b :d');
-    await nodes.settle();
-
-    const keys = nodes.sent.flatMap((event) => (event.kind === 'why' ? event.deed : []));
-    // Each of kim's four commands has sent one reason.
-    expect(keys).toHaveLength(4);
-    expect(keys.filter((key) => /^(deleted|leaves|renamed) /.test(key))).toEqual([]);
-  });
-});

@@ -138,7 +138,7 @@ function withMailbox(capability: string, texts: readonly string[]) {
     client,
     bob,
     pass,
-    unreceived: () => harness.cluster.machine.conversations()?.unreceived(client.session.account).length,
+    unreceived: () => harness.cluster.machine.conversations().unreceived(client.session.account).length,
     answerPing: () => {
       client.sendReceipt(`PONG ${[...client.received.matchAll(/^PING :?(\S+)\r$/gm)].at(-1)?.[1]}`);
       pass(500);

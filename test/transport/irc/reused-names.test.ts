@@ -123,13 +123,14 @@ describe.each([
   });
 });
 
-it("a temporary account's real name from a node of release 0.7.0 is shown until an account takes the nick", async () => {
+it("a temporary account's real name from another node is shown until an account takes the nick", async () => {
   const nodes = new SimulatedIrcNodes();
   nodes.signUp('ann');
   const ann = await nodes.logIn('ann');
   const temporary = nodes.harness.createUser('max');
 
-  nodes.receive(0, { kind: 'guest', name: 'max', user: 'visitor', realName: 'A Visitor' });
+  const { account } = nodes.harness.cluster.machine.credentialById('max123')!;
+  nodes.receive(0, { kind: 'guest', name: 'max', account, user: 'visitor', realName: 'A Visitor' });
   expect(await nodes.ask(ann, 'WHOIS max')).toContain('A Visitor');
 
   temporary.send('5|max123');

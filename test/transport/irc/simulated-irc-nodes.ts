@@ -46,7 +46,7 @@ export class SimulatedIrcNodes {
 
   /** The ID of the newest line. */
   get last(): number {
-    return this.harness.cluster.machine.conversations()!.last;
+    return this.harness.cluster.machine.conversations().last;
   }
 
   /** Delivers events to a node, as another node would. */

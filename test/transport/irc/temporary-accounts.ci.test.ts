@@ -8,7 +8,6 @@
  */
 
 import { expect, test, vi } from 'vitest';
-import { RULES } from '../../../src/chat/versions.ts';
 import { ChatLinks, type ChatListener } from '../../../src/transport/irc/chat-link.ts';
 import { AbandonedAccounts, temporaryId } from '../../../src/transport/irc/abandoned-accounts.ts';
 import { LineClient } from '../../support/line-client.ts';
@@ -113,19 +112,6 @@ test('ChatLinks reports the end of its last connection, whichever of two ends fi
   }
 });
 
-test('modes and ChanServ commands of rules version 5 are not offered in version 4', () => {
-  const harness = new PipeHarness({}, {}, RULES.slice(0, 4));
-  const client = connectTemporary(harness, 'flora');
-  client.send('CS HELP', 'VERSION', 'MODE #tea +m');
-  settle(harness, client);
-  // Both lists of modes lack m, t and v.
-  expect(client.received).toMatch(/ CHANMODES=b,,,ins .* PREFIX=\(o\)@ /s);
-  expect(client.received).toMatch(/ 004 flora \S+ \S+ Bi bions bo\r\n/);
-  expect(client.received).toContain(':ChanServ!ChanServ@conclave NOTICE flora :OP #room');
-  expect(client.received).not.toMatch(/VOICE/);
-  expect(client.received).toContain('This mode needs a cluster upgrade');
-});
-
 test('AbandonedAccounts finds only the temporary account whose node crashed, even during registration', () => {
   for (let turns = 0; turns < 12; turns += 1) {
     const harness = new PipeHarness();
@@ -184,7 +170,7 @@ test('an abandoned temporary account is deleted although its mailbox is not empt
   chat.node.submit(SET_SIGNING_KEY, () => undefined);
   const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   ann.send('1|ann');
-  await until('the signing key is stored', () => chat.machine.files()?.uploadKey !== null);
+  await until('the signing key is stored', () => chat.machine.files().uploadKey !== null);
 
   // Create a temporary account as the IRC server does, but close the connection without deleting the account.
   const id = temporaryId({ chat: chat.machine, newId }, 'flora');

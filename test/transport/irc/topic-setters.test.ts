@@ -31,7 +31,7 @@ test('TOPIC names the setter and time of a recent change, and searches only once
 
   // Push the topic change out of the lines that are searched.
   zoe.send(...Array.from({ length: 600 }, (_, n) => `3|#tea|line ${n}`));
-  const pageReads = vi.spyOn(harness.cluster.machine.conversations()!, 'page');
+  const pageReads = vi.spyOn(harness.cluster.machine.conversations(), 'page');
   const ann = logInAnn();
   expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
   expect(pageReads.mock.calls.length, 'the first search').toBeGreaterThanOrEqual(5);

@@ -79,7 +79,7 @@ test('sets an address only after its confirmation link is opened, within a day',
   expect(ann.send('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
   expect(emails).toHaveLength(1);
   expect(emails[0]).toMatchObject({ to: 'ann@example.com' });
-  const withMail = () => chat.cluster.machine.people()?.withMail('ann@example.com')?.name;
+  const withMail = () => chat.cluster.machine.people().withMail('ann@example.com')?.name;
   expect(withMail()).toBe(undefined);
 
   const [email] = emails;
@@ -159,7 +159,7 @@ test('refuses to set an address in a session that uses an app password', () => {
 test('sends a single sign-on user sign-in instructions instead of a reset link', () => {
   annWithMail();
   const machine = chat.cluster.machine;
-  const ann = machine.people()!.withMail('ann@example.com')!;
+  const ann = machine.people().withMail('ann@example.com')!;
 
   // These views show ann as linked to an identity provider.
   const views = {
@@ -436,8 +436,8 @@ test('omits messages that the user marked as unread from a reminder', async () =
   annWithMail();
   const bob = chat.createUser('bob');
   bob.send('3|ann|hello', '3|ann|again');
-  const { account } = chat.cluster.machine.people()!.byName('ann')!;
-  const chatWithBob = () => blocking(chat.cluster.machine.conversations()!).chats(account)[0]!;
+  const { account } = chat.cluster.machine.people().byName('ann')!;
+  const chatWithBob = () => blocking(chat.cluster.machine.conversations()).chats(account)[0]!;
   const { last } = chatWithBob();
   // ann reads both messages, and then marks the conversation as unread from the first one on.
   chat.connect().send('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
@@ -462,7 +462,7 @@ function mentionedInComment(): number {
   bob.send('create|#open');
   chat.connect().send('0|ann123|secret', 'join|#open', 'bye');
   bob.send('3|#open|lunch?');
-  const post = chat.cluster.machine.conversations()!.last;
+  const post = chat.cluster.machine.conversations().last;
   chat.connect().send('0|ann123|secret', `read|#open|${post}`, 'bye');
   bob.send(`comment|${post}|at twelve`, `comment|${post}|@ann you too?`);
   // The two comments have the IDs after that of the post.

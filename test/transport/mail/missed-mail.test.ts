@@ -21,7 +21,7 @@ let chat: PipeHarness;
 beforeEach(() => {
   chat = new PipeHarness({}, {}, RULES);
   chat.connect().send('1|ann|secret', 'bye');
-  const { account } = chat.cluster.machine.people()!.byName('ann')!;
+  const { account } = chat.cluster.machine.people().byName('ann')!;
   chat.n2.service.nodeCommands.submit(
     { kind: 'set-mail', account, mail: 'ann@example.com' },
     () => undefined,
@@ -120,7 +120,7 @@ describe('MissedMail with quiet hours', () => {
     bob.send('create|#open');
     chat.connect().send('0|ann123|secret', 'join|#open', 'profile|hours|11:00-14:00 UTC', 'bye');
     bob.send('3|#open|@ann the disk is full', '3|ann|call me', '3|ann|oops');
-    bob.send(`delete|${chat.cluster.machine.conversations()!.last}`);
+    bob.send(`delete|${chat.cluster.machine.conversations().last}`);
     for (let count = 0; count < 120; count += 1) bob.send('3|#open|good night');
     const texts: string[] = [];
     const advanceMinutes = startReminders(async ({ text }) => {

@@ -22,7 +22,7 @@ beforeEach(() => {
   emails = [];
   chat = new PipeHarness({}, {}, RULES);
   chat.createUser('ann');
-  const { account } = chat.cluster.machine.people()!.byName('ann')!;
+  const { account } = chat.cluster.machine.people().byName('ann')!;
   chat.n1.service.nodeCommands.submit(
     { kind: 'set-mail', account, mail: 'ann@example.com' },
     () => undefined,
@@ -111,10 +111,4 @@ test('sends no reset link once the password was reset, even if the peers still h
   chat.n1.service.nodeCommands.operate('root', reset, () => undefined);
   chat.settle();
   expect(await senders()).toEqual([]);
-});
-
-test('accepts a request from an older release that has no credential version', async () => {
-  const olderRequest = { id: crypto.randomUUID(), mail: 'ann@example.com' };
-  nodes.get('n2')?.resets.receive(JSON.stringify({ kind: 'requested', request: olderRequest, afterMs: 0 }));
-  expect(await senders()).toEqual(['n2']);
 });

@@ -2,7 +2,6 @@
 
 import { describe, expect, it, vi } from 'vitest';
 import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';
-import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const ADDRESS = '192.0.2.7';
@@ -224,13 +223,4 @@ describe('PROXY protocol', () => {
     const untrusted = chat.n1.connect(network, ADDRESS);
     expect(untrusted.send(`PROXY TCP4 ${OTHER_ADDRESS} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
   });
-});
-
-it('password and register are unknown commands in rules version 2', () => {
-  const chat = new PipeHarness({}, {}, RULES.slice(0, 2));
-  const ann = chat.createUser('ann');
-  expect(ann.send('password|a|b', 'register|a|b|c')).toEqual([
-    expect.stringContaining('"password" is no command'),
-    expect.stringContaining('"register" is no command'),
-  ]);
 });

@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { Team } from './team.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { notificationText, withPost } from './team-post.ts';
 
 describe('Activity read marks and muted threads', () => {
@@ -17,13 +17,13 @@ describe('Activity read marks and muted threads', () => {
     const [own, other] = [team.device('ann').device, team.device('ben').device];
 
     team.ann.send(`activity-read|${post + 3}|only`, `activity-read|${post + 1}|only`, `mute|${post}|yes`);
-    expect(own.read().at(-1)).toBe(`!activity-marks|0|${post + 1},${post + 3}|${post}`);
+    expect(own.read().at(-1)).toBe(`!activity-marks|0|${post + 1},${post + 3}|${post}|||0|`);
     expect(other.read()).toEqual([]);
 
     // The read mark passes `post + 1`, which therefore leaves the list of opened entries.
     team.ann.send(`activity-read|${post + 2}`);
     expect(team.device('ann').atLogin).toEqual(
-      expect.arrayContaining(['!rules|6', `!activity-marks|${post + 2}|${post + 3}|${post}`]),
+      expect.arrayContaining([`!rules|${NEWEST}`, `!activity-marks|${post + 2}|${post + 3}|${post}|||0|`]),
     );
   });
 
@@ -33,18 +33,18 @@ describe('Activity read marks and muted threads', () => {
     expect(team.ann.send('activity-read|999', 'activity-read|1')).toEqual([read, read]);
 
     team.ann.send('activity-read|999|only');
-    expect(team.machine.conversations()?.activityMarks(team.account('ann')).opened).toEqual([]);
+    expect(team.machine.conversations().activityMarks(team.account('ann')).opened).toEqual([]);
   });
 
-  it('keeps the latest 200 opened entries and muted threads', () => {
+  it('keeps the latest 200 muted threads', () => {
     const { team, post } = withPost();
     const ids = Array.from({ length: 201 }, (_, at) => post + 1 + at);
     team.ben.send(...ids.map((id) => `3|#hall|${id}`));
 
-    team.ann.send(...ids.flatMap((id) => [`activity-read|${id}|only`, `mute|${id}|yes`]));
+    team.ann.send(...ids.map((id) => `mute|${id}|yes`));
 
-    const marks = team.restored().conversations()?.activityMarks(team.account('ann'));
-    expect(marks).toMatchObject({ opened: ids.slice(1), muted: ids.slice(1) });
+    const marks = team.restored().conversations().activityMarks(team.account('ann'));
+    expect(marks).toMatchObject({ muted: ids.slice(1) });
   });
 
   it('hides the replies of a muted thread, except mentions, until it is unmuted', () => {
@@ -87,8 +87,8 @@ describe('Activity read marks and muted threads', () => {
     team.ben.send(`comment|${post}|me`);
     team.ann.send(`comment|${post}|thanks`);
     const [ben, id] = [team.account('ben'), messageId(post + 2)];
-    const match = (await runView(team.machine.conversations()!.activityMatch(ben, id)))!;
-    const pushed = () => team.machine.integrations()?.noticeFor(ben, id, match)?.text;
+    const match = (await runView(team.machine.conversations().activityMatch(ben, id)))!;
+    const pushed = () => team.machine.integrations().noticeFor(ben, id, match)?.text;
 
     team.ben.send(`read|#hall|${id}`);
     expect(pushed()).toBe('thanks');
@@ -101,10 +101,6 @@ describe('Activity read marks and muted threads', () => {
     const { team, post } = withPost();
     expect(team.outcome(team.chat.createUser('eve'), `mute|${post}|yes`)).toMatch(/^not-found/);
   });
-
-  it('sends neither !activity-marks nor !rules under version 5', () => {
-    expect(new Team(5).device('ann').atLogin.join()).not.toMatch(/!rules|!activity-marks/);
-  });
 });
 
 // Clients send a typed `@here` as `@all (here)`.
@@ -112,8 +108,8 @@ it('@here counts as a mention, but notifies only users with another reason to be
   const { team, post } = withPost();
   const isPushed = async (name: string): Promise<boolean> => {
     const [account, id] = [team.account(name), messageId(team.lastMessageId)];
-    const match = (await runView(team.machine.conversations()!.activityMatch(account, id)))!;
-    return team.machine.integrations()!.noticeFor(account, id, match) !== null;
+    const match = (await runView(team.machine.conversations().activityMatch(account, id)))!;
+    return team.machine.integrations().noticeFor(account, id, match) !== null;
   };
 
   // Sends the line as ben, and returns which of the other two members are notified.

@@ -33,7 +33,7 @@ describe('nowait before the Activity index is built', () => {
       '#c|ok|[sent to #tea]',
     ]);
 
-    history.finish(chat.cluster.machine.conversations()!.indexActivity());
+    history.finish(chat.cluster.machine.conversations().indexActivity());
     const early = ann.send('#d|activity|watch|nowait');
     for (let turn = 0; turn < 10; turn++) {
       history.raw.settle();

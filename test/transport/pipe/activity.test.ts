@@ -17,7 +17,7 @@ function connectDevice(chat: PipeHarness, name: string): SimulatedConnection {
   return person;
 }
 
-const lastMessageId = (chat: PipeHarness): number => chat.cluster.machine.conversations()!.last;
+const lastMessageId = (chat: PipeHarness): number => chat.cluster.machine.conversations().last;
 /** Extracts the `!activity` pushes, each as `threadId text`. */
 const activityPushes = (lines: readonly string[]): readonly string[] =>
   lines

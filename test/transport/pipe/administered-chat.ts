@@ -46,7 +46,7 @@ export class AdministeredChat {
     const views = () => this.harness.cluster.machine;
     return new AccountMail({
       views: { people: () => views().people(), credentialById: (id) => views().credentialById(id) },
-      server: () => views().people()?.mailServer ?? null,
+      server: () => views().people().mailServer ?? null,
       key: () => 'a key of all nodes',
       site: () => SITE,
       mailer: {

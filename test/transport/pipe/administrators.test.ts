@@ -12,7 +12,6 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ADMINISTRATOR_COMMANDS } from '../../../src/chat/commands/administration/admin-actions.ts';
-import { RULES } from '../../../src/chat/versions.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { APP_PASSWORD, AdministeredChat, SITE } from './administered-chat.ts';
 
@@ -99,7 +98,7 @@ describe("an administrator's role", () => {
     chat.operate({ kind: 'revoke-admin', name: 'ann' });
 
     expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
-    expect(machine().people()!.invitations).toEqual([]);
+    expect(machine().people().invitations).toEqual([]);
   });
 
   it('ends with a ban, and neither it nor the invitations return with the account', () => {
@@ -109,7 +108,7 @@ describe("an administrator's role", () => {
     chat.open('ann');
 
     expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
-    expect(machine().people()!.invitations).toEqual([]);
+    expect(machine().people().invitations).toEqual([]);
   });
 
   it('does not pass to a later account of the same name', () => {
@@ -145,17 +144,10 @@ describe("an administrator's role", () => {
     const copy = copyOf(machine());
 
     expect(copy.recomputeHash()).toBe(machine().stateHash());
-    expect(copy.people()!.byName('ann')).toMatchObject({ isAdministrator: true });
-    expect(copy.people()!.byName('eve')).toMatchObject({ isBanByAdministrator: true });
+    expect(copy.people().byName('ann')).toMatchObject({ isAdministrator: true });
+    expect(copy.people().byName('eve')).toMatchObject({ isBanByAdministrator: true });
     // `administrator` is the number of ann's account, which was created first.
-    expect(copy.people()!.auditLog.at(-1)).toMatchObject({ by: 'ann', administrator: 1 });
-  });
-
-  it('does not exist under version 6 of the rules', () => {
-    const old = new AdministeredChat(['ann'], RULES.slice(0, 6));
-    expect(old.operate({ kind: 'grant-admin', name: 'ann' })).toBe('unreadable');
-    expect(old.type('ann', 'admin|ban|ann')).toContain('"admin" is no command');
-    expect(old.list('ann', 'help').join()).not.toContain('admin');
+    expect(copy.people().auditLog.at(-1)).toMatchObject({ by: 'ann', administrator: 1 });
   });
 });
 

@@ -118,11 +118,3 @@ test.each([
   const [answer] = chat.createUser('bob').send(line);
   expect(answer).toContain(reason);
 });
-
-test('the app password commands are unknown before rules version 5', () => {
-  const chat = new PipeHarness({}, {}, RULES.slice(0, 4));
-  const ann = chat.createUser('ann');
-  for (const line of [`app|irssi|${APP_PASSWORD}`, 'apps', 'unapp|irssi'])
-    expect(ann.send(line)[0]).toContain('is no command');
-  expect(ann.send('help').join('\n')).not.toContain('app|');
-});

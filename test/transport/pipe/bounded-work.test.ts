@@ -103,7 +103,7 @@ describe('large mailbox', () => {
   it('lets isBehind decide without reading any message', () => {
     const chat = withMailbox(60);
     const headReads = vi.spyOn(MessageStore.prototype, 'lineHead');
-    const views = chat.cluster.machine.conversations()!;
+    const views = chat.cluster.machine.conversations();
     // Is bob more than 59, or more than 60, lines behind position 0? The answer comes from a generator.
     expect(views.isBehind(accountOf(chat, 'bob'), 0, 59).next().value).toBe(true);
     expect(views.isBehind(accountOf(chat, 'bob'), 0, 60).next().value).toBe(false);
@@ -161,7 +161,7 @@ describe('account with many conversations', () => {
 
   it('gets new lines without searching the conversations that have none', () => {
     const { chat, ann } = withManyConversations();
-    const views = chat.cluster.machine.conversations()!;
+    const views = chat.cluster.machine.conversations();
     const from = views.last;
 
     // The room has 1,000 lines that are not for ann. Only the direct message is.
@@ -182,7 +182,7 @@ it('pinnedIn does not decode the text of pinned messages', () => {
   const chat = newChat();
   const ann = chat.createUser('ann');
   ann.send('create|#hall', `3|#hall|${LONG}`);
-  const views = chat.cluster.machine.conversations()!;
+  const views = chat.cluster.machine.conversations();
   const message = views.last;
   ann.send(`pin|${message}`);
 

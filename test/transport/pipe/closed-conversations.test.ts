@@ -1,11 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { readChat } from '../../../src/client/rooms.ts';
 import { Team } from './team.ts';
 
 /** A team in which ben has written to ann, directly or in a group. `name` is that conversation for ann. */
 function withMessage(kind: 'direct' | 'group') {
-  const team = new Team(VERSION_WITH.closedConversations);
+  const team = new Team();
   const group =
     kind === 'group' ? /in (#[^\s\]]+)/.exec(team.outcome(team.ben, 'talk|ann,cleo'))![1] : undefined;
   const name = group ?? 'ben';
@@ -63,11 +62,7 @@ describe.each(['direct', 'group'] as const)('closing a %s conversation', (kind) 
   });
 });
 
-it('close is refused for a room, and under version 11', () => {
+it('close is refused for a room', () => {
   const { team, id } = withMessage('direct');
   expect(team.outcome(team.ann, `close|#hall|${id}`)).toMatch(/^denied\|.*mute it, or leave it/);
-
-  const older = new Team(11);
-  older.ben.send('3|ann|hello');
-  expect(older.outcome(older.ann, `close|ben|${older.lastMessageId}`)).not.toMatch(/^ok/);
 });

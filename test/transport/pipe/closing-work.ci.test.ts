@@ -65,7 +65,7 @@ describe.each<[string, (phone: SimulatedConnection, chat: PipeHarness) => void]>
   it('is closed although new lines keep arriving', () => {
     const chat = chatWithMissedLines();
     const phone = reconnect(chat);
-    const views = chat.cluster.machine.conversations()!;
+    const views = chat.cluster.machine.conversations();
 
     // From the first attempt to close on, the chat's newest line stays ahead of every push.
     const newest = views.last;

@@ -4,7 +4,6 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 describe('basic pipe protocol commands', () => {
@@ -193,18 +192,14 @@ describe('basic pipe protocol commands', () => {
   });
 
   it('help lists one command per line, and no line looks like a message', () => {
-    const [helpV1 = [], helpV2 = []] = [1, 2].map((version) =>
-      new PipeHarness({}, {}, RULES.slice(0, version)).connect().send('help'),
-    );
-    const commandNames = (lines: readonly string[]) => lines.map((line) => line.split(/[| ]/)[0]);
-    expect(commandNames(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
-
-    // Version 2 adds its commands before `bye`.
-    const roomCommands = ['create', 'members', 'topic', 'history', 'search', 'find', 'edit', 'block', 'who'];
-    expect(commandNames(helpV2)).toEqual([...commandNames(helpV1).slice(0, -1), ...roomCommands, 'bye']);
+    const help = new PipeHarness().connect().send('help');
+    const commandNames = help.map((line) => line.split(/[| ]/)[0]);
+    expect(commandNames.filter((name) => /^\d$/.test(name ?? ''))).toEqual(['1', '0', '2', '3', '4', '5']);
+    expect(commandNames).toEqual(expect.arrayContaining(['create', 'members', 'history', 'search', 'who']));
+    expect(commandNames.at(-1)).toBe('bye');
 
     // A message looks like `name: text`.
-    for (const line of helpV2) expect(line).not.toMatch(/^[\w.-]+: /);
+    for (const line of help) expect(line).not.toMatch(/^[\w.-]+: /);
   });
 
   it('closes the connection of an IRC client with an IRC ERROR line', () => {

@@ -4,19 +4,18 @@ import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { LINE_KINDS } from '../../../src/chat/state/messages/message-codec.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { readChat } from '../../../src/client/rooms.ts';
 import { Team } from './team.ts';
 
 /** Ben has written to ann twice. She has seen only the first message. */
 function crossing(withBen: string, withAnn: string) {
-  const team = new Team(VERSION_WITH.crossedPosts);
+  const team = new Team();
   const [seen = 0, unseen = 0] = ['@ann please merge', '@ann do NOT merge'].map((text) => {
     team.request(team.ben, `3|${withAnn}|${text}`);
     return team.lastMessageId;
   });
 
-  const upload = () => team.upload('ann', { clusterMs: team.machine.files()!.ticketClusterMs! });
+  const upload = () => team.upload('ann', { clusterMs: team.machine.files().ticketClusterMs });
   const annSends = (template: string): void => {
     const line = template.replace('TO', withBen).replace('ID', `${seen}`).replaceAll('FILE', upload);
     expect(team.outcome(team.ann, line)).toMatch(/^ok/);
@@ -24,7 +23,7 @@ function crossing(withBen: string, withAnn: string) {
 
   /** Ann's count, the count for her email, and the messages that are due for a push. */
   const due = async (machine = team.machine) => {
-    const [views, ann] = [machine.conversations()!, team.account('ann')];
+    const [views, ann] = [machine.conversations(), team.account('ann')];
     const count = async (counts: 'unread' | 'unseen') => {
       const chats = views.conversationsOf(ann).map((it) => runView(views.fullChat(ann, it, counts)));
       return (await Promise.all(chats)).find((it) => it?.name === withBen)?.unread;
@@ -33,7 +32,7 @@ function crossing(withBen: string, withAnn: string) {
     const pushed: number[] = [];
     for (const id of [seen, unseen].map(messageId)) {
       const match = (await runView(views.activityMatch(ann, id)))!;
-      if (machine.integrations()!.noticeFor(ann, id, match) !== null) pushed.push(id);
+      if (machine.integrations().noticeFor(ann, id, match) !== null) pushed.push(id);
     }
     return { unread: await count('unread'), emailed: await count('unseen'), pushed };
   };
@@ -109,21 +108,12 @@ describe('the prefix seen', () => {
   const MALFORMED = ['seen', 'seen|1', 'seen|-1|3|ben|hi', 'seen|1|edit|1|hi', 'seen|1|seen|1|3|ben|hi'];
 
   it.each(MALFORMED)('explains its syntax for %s', (line) => {
-    const team = new Team(VERSION_WITH.crossedPosts);
+    const team = new Team();
     expect(team.outcome(team.ann, line)).toMatch(/^invalid.*as in seen\|17\|3\|to\|text/);
   });
 
-  it('is an unknown command before its version', () => {
-    const team = new Team(VERSION_WITH.crossedPosts - 1);
-    const unknown = team.outcome(team.ann, 'unheard|1').replace('unheard', 'seen');
-    const commands = ['3|ben|hi', '3|ben', 'reply|1|hi', 'comment|1|hi', `files|ben|${team.upload('ann')}|`];
-
-    for (const line of [...MALFORMED, ...commands.map((it) => `seen|1|${it}`)])
-      expect(team.outcome(team.ann, line), line).toBe(unknown);
-  });
-
   it("keeps a device's bars, spaces and escapes, and stores a retry once", () => {
-    const team = new Team(VERSION_WITH.crossedPosts);
+    const team = new Team();
     const { device } = team.device('ann');
     const id = team.lastMessageId + 1;
     const lines = ['3|#hall', `reply|${id}`, `comment|${id}`].map((it) => `seen|0|${it}| a|b\\nc`);

@@ -12,14 +12,14 @@ import { Team } from './team.ts';
 
 /** ann has sent ben two files, as the lines `original` and `original + 1`. He has forwarded them to #hall. */
 function withCopy() {
-  const team = new Team(7);
+  const team = new Team();
   const { device } = team.device('cleo');
-  const upload = (): string => team.upload('ann', { clusterMs: team.machine.files()!.ticketClusterMs! });
+  const upload = (): string => team.upload('ann', { clusterMs: team.machine.files().ticketClusterMs });
   expect(team.outcome(team.ann, `files|ben|${upload()},${upload()}|`)).toMatch(/^ok/);
   const original = team.lastMessageId - 1;
 
   const textOf = (name: string, id: number): string =>
-    team.machine.conversations()!.line(team.account(name), messageId(id))?.text ?? '';
+    team.machine.conversations().line(team.account(name), messageId(id))?.text ?? '';
   team.ben.send(`3|#hall|look https://chat.example${textOf('ben', original)} ${textOf('ben', original + 1)}`);
   const copy = team.lastMessageId;
   device.read();
@@ -43,13 +43,13 @@ describe('a copy of a message with files', () => {
 
   it.each([1, 256, 300])('that a block hides changes no notice, beside %i visible ones', (count) => {
     const [without, withHidden] = [false, true].map((hasHiddenCopy) => {
-      const team = new Team(11);
+      const team = new Team();
       team.cleo.send('block|ben');
       const { device } = team.device('cleo');
-      const file = team.upload('ann', { clusterMs: team.machine.files()!.ticketClusterMs! });
+      const file = team.upload('ann', { clusterMs: team.machine.files().ticketClusterMs });
       team.request(team.ann, `files|cleo|${file}|`);
       const original = team.lastMessageId;
-      const { text } = team.machine.conversations()!.line(team.account('ann'), messageId(original))!;
+      const { text } = team.machine.conversations().line(team.account('ann'), messageId(original))!;
 
       team.ben.send(`3|#hall|look ${hasHiddenCopy ? text : ''}`);
       for (const to of ['cleo', ...Array<string>(count).fill('#hall')]) team.ann.send(`3|${to}|look ${text}`);

@@ -212,7 +212,7 @@ describe('an exception in a push', () => {
   it('closes the connection if a notice throws it', () => {
     const views = Object.getPrototypeOf(harness.cluster.machine.conversations());
     vi.spyOn(views, 'pinnedIn').mockImplementationOnce(throwBug);
-    ann.send(`#3|pin|${harness.cluster.machine.conversations()?.last}`);
+    ann.send(`#3|pin|${harness.cluster.machine.conversations().last}`);
 
     expect(ann.isClosed).toBe(true);
     expect(takeRequestExceptions()).toEqual([BUG]);

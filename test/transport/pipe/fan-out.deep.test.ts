@@ -111,7 +111,7 @@ describe('pushes to a large room', () => {
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
     const members = connectMembers(chat, 200);
-    const first = chat.cluster.machine.conversations()!.last + 1;
+    const first = chat.cluster.machine.conversations().last + 1;
     for (let at = 0; at < 300; at += 1) ann.send('3|#hall|what do you think?');
     for (const person of members) person.read();
 
@@ -151,7 +151,7 @@ describe('pushes to a large room', () => {
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
     const [slow] = connectMembers(chat, 1);
-    const first = chat.cluster.machine.conversations()!.last + 1;
+    const first = chat.cluster.machine.conversations().last + 1;
     ann.send(...Array.from({ length: 100 }, () => '3|#hall|hi'));
 
     slow!.read();

@@ -12,8 +12,8 @@ import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
 import { Team } from './team.ts';
 
 /** ann has posted the message `post` in #hall. */
-function withPost(version = 8): { readonly team: Team; readonly post: number } {
-  const team = new Team(version);
+function withPost(): { readonly team: Team; readonly post: number } {
+  const team = new Team();
   team.ann.send('3|#hall|lunch?');
   return { team, post: team.lastMessageId };
 }
@@ -25,7 +25,7 @@ const listedForCleo = (team: Team, query = 'activity') =>
     .slice(0, -1)
     .map((line) => line.split('|').at(-1));
 
-const marksOfCleo = (team: Team) => team.machine.conversations()!.activityMarks(team.account('cleo'));
+const marksOfCleo = (team: Team) => team.machine.conversations().activityMarks(team.account('cleo'));
 const followedByCleo = (team: Team) => marksOfCleo(team).followed?.map(({ message }) => message) ?? [];
 
 describe('following a thread', () => {
@@ -58,11 +58,11 @@ describe('following a thread', () => {
       const texts = ['plain', '@all (here) now', '@cleo you'];
       team.ben.send(...texts.flatMap((text) => [`comment|${post}|${text}`, `reply|${post}|${text}`]));
 
-      const [views, cleo] = [team.machine.conversations()!, team.account('cleo')];
+      const [views, cleo] = [team.machine.conversations(), team.account('cleo')];
       const pushed = Array.from({ length: 2 * texts.length }, (_, at) => {
         const id = messageId(first + at);
         const match = withoutYielding(views.activityMatch(cleo, id))!;
-        return team.machine.integrations()!.noticeFor(cleo, id, match)?.text;
+        return team.machine.integrations().noticeFor(cleo, id, match)?.text;
       });
 
       // Reminder emails count what is `unseen`.
@@ -84,7 +84,7 @@ describe('following a thread', () => {
     own.send('#2|activity|watch');
 
     team.cleo.send(`follow|${post}|yes`);
-    expect([own.read(), other.read()]).toEqual([[`!activity-marks|0|||${post}:${post}`], []]);
+    expect([own.read(), other.read()]).toEqual([[`!activity-marks|0|||${post}:${post}||0|`], []]);
     expect(readChange('activity-marks', '0|||5:7')).toMatchObject({ followed: [{ message: 5, after: 7 }] });
 
     team.ben.send(`comment|${post}|yes`);
@@ -111,7 +111,7 @@ describe('following a thread', () => {
 
     expect(team.cleo.send(`follow|${post}|yes`).join()).toContain('instead of your oldest one');
     expect(followedByCleo(team)).toEqual([post, ...later.slice(1)]);
-    expect(team.restored().conversations()!.activityMarks(team.account('cleo'))).toEqual(marksOfCleo(team));
+    expect(team.restored().conversations().activityMarks(team.account('cleo'))).toEqual(marksOfCleo(team));
   });
 
   it.each([
@@ -147,8 +147,8 @@ describe('following a thread', () => {
   it("is in the user's export", () => {
     const { team, post } = withPost();
     team.cleo.send(`follow|${post}|yes`);
-    const person = team.machine.people()!.byName('cleo')!;
-    const page = withoutYielding(exportPage(person, team.machine.conversations()!, [], 0));
+    const person = team.machine.people().byName('cleo')!;
+    const page = withoutYielding(exportPage(person, team.machine.conversations(), [], 0));
     expect(JSON.stringify(page)).toContain(`"followed":[${post}]`);
   });
 
@@ -161,10 +161,5 @@ describe('following a thread', () => {
     team.ben.send(`comment|${post}|one`, '3|cleo|hi');
     for (const id of [post + 1, post + 2])
       expect(team.outcome(team.cleo, `follow|${id}|yes`)).toMatch(/^denied.*starts no thread/);
-  });
-
-  it('is refused under version 7', () => {
-    const { team, post } = withPost(7);
-    expect(team.outcome(team.cleo, `follow|${post}|yes`)).toMatch(/^invalid/);
   });
 });

@@ -1,6 +1,5 @@
 /*
  * Messages that a user sent while blocked stay hidden after `unblock`, so the state remembers lifted blocks.
- * Some tests compare version 6 of the rules with version 5.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -10,8 +9,8 @@ import { teamWithLimits } from './team-with-limits.ts';
 
 describe('history of lifted blocks', () => {
   /** ann blocks and unblocks ben `times` times. He posts during and after each block. */
-  function afterBlocks(version: number, times: number): Team {
-    const team = teamWithLimits(version, { blocked: 1 });
+  function afterBlocks(times: number): Team {
+    const team = teamWithLimits({ blocked: 1 });
     for (let at = 0; at < times; at += 1) {
       team.ann.send('block|ben');
       team.ben.send('3|#hall|hidden');
@@ -25,17 +24,13 @@ describe('history of lifted blocks', () => {
   const count = (team: Team, text: string) =>
     team.request(team.ann, 'history|#hall|100').filter((line) => line.endsWith(text)).length;
 
-  it('forgets blocks beyond the limit under version 5, which reveals their messages', () => {
-    expect(count(afterBlocks(5, 7), 'hidden')).toBe(6);
-  });
-
   it('keeps hiding the messages sent during every block', () => {
-    const team = afterBlocks(6, 7);
+    const team = afterBlocks(7);
     expect([count(team, 'hidden'), count(team, 'shown')]).toEqual([0, 7]);
   });
 
   it('refuses a block beyond the limit on active blocks when the state is full', () => {
-    const team = afterBlocks(6, 3);
+    const team = afterBlocks(3);
     const limits = { ...team.machine.limits, stateBytes: 1 };
     // Lower the memory limit to one byte, so that the state is full.
     team.machine.genesis(encodeGenesis(limits));
@@ -44,7 +39,7 @@ describe('history of lifted blocks', () => {
   });
 
   it('allows ten times the limit in total, and still allows unblocking then', () => {
-    const team = afterBlocks(6, 9);
+    const team = afterBlocks(9);
     expect(team.outcome(team.ann, 'block|ben')).toMatch(/^ok/);
     team.ben.send('3|#hall|hidden');
     expect(team.outcome(team.ann, 'unblock|ben')).toMatch(/^ok/);

@@ -95,8 +95,8 @@ describe('a push notification', () => {
     team.ann.send('3|#b|@ben hello');
 
     const { machine } = team.chat.cluster;
-    const { account } = machine.people()!.byName('ben')!;
-    return machine.integrations()!.noticeFor(account, messageId(machine.conversations()!.last))?.room;
+    const { account } = machine.people().byName('ben')!;
+    return machine.integrations().noticeFor(account, messageId(machine.conversations().last))?.room;
   }
 
   it('adds the address to a room that looks like another, unless that one is hidden', () => {

@@ -52,7 +52,7 @@ describe('queries on messages in the history file', () => {
     const [ann, bob, cleo] = [chat.createUser('ann'), chat.createUser('bob'), chat.createUser('cleo')];
     const long = `needle ${'x'.repeat(500)}`;
     ann.send('create|#tea', `3|#tea|${long}`);
-    const first = chat.cluster.machine.conversations()!.last;
+    const first = chat.cluster.machine.conversations().last;
     ann.send(...Array.from({ length: 600 }, (_, at) => `3|#tea|line ${at}`));
     history.idle(chat.cluster.machine);
     const { blockingReads } = history.file.status;
@@ -93,7 +93,7 @@ describe('queries on messages in the history file', () => {
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
     const ann = chat.createUser('ann');
     ann.send('create|#tea', '3|#tea|hello');
-    const first = chat.cluster.machine.conversations()!.last;
+    const first = chat.cluster.machine.conversations().last;
     ann.send(...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`));
     history.raw.settle();
 
@@ -133,9 +133,7 @@ describe('missed messages in the history file', () => {
     const { history, chat } = chatWithOldMessages();
     const { blockingReads } = history.file.status;
     const { machine } = chat.cluster;
-    const page = history.finish(
-      exportPage(machine.people()!.byName('bob')!, machine.conversations()!, [], 0),
-    );
+    const page = history.finish(exportPage(machine.people().byName('bob')!, machine.conversations(), [], 0));
     expect(page.records).toContainEqual(expect.objectContaining({ text: LINES[100] }));
     expect(history.file.status.blockingReads).toBe(blockingReads);
   });

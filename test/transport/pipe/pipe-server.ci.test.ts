@@ -1,6 +1,6 @@
 /*
- * Tests the chat's line protocol on real sockets. `serveChat(1, 8)` starts a server on version 1 of the chat
- * rules, with at most 8 connections. The first line of every transcript is the greeting.
+ * Tests the chat's line protocol on real sockets. Each server accepts at most 8 connections. The first line
+ * of every transcript is the greeting.
  */
 
 import { once } from 'node:events';
@@ -25,7 +25,7 @@ const transcriptOf = (socket: Socket): Promise<string> =>
 describe('PipeServer over TCP', () => {
   const running: ServedChat[] = [];
   const start = async (): Promise<ServedChat> => {
-    const node = await serveChat(1, 8);
+    const node = await serveChat(undefined, 8);
     running.push(node);
     return node;
   };
@@ -140,7 +140,7 @@ describe('PipeServer over TCP', () => {
   });
 
   it('stops cleanly with clients connected', async () => {
-    const node = await serveChat(1, 8);
+    const node = await serveChat(undefined, 8);
     const socket = connect({ port: node.port });
     const transcript = transcriptOf(socket);
     socket.write('1|ann\n');

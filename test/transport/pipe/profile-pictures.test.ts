@@ -33,7 +33,7 @@ describe('profile picture', () => {
 
   it('is deleted when it is replaced or removed, or its account is deleted', () => {
     const team = new Team();
-    const files = team.machine.files()!;
+    const files = team.machine.files();
     const [first, second, third] = [team.upload('ann'), team.upload('ann'), team.upload('ben')];
     team.request(team.ann, `picture|${first}`);
     team.request(team.ben, `picture|${third}`);
@@ -63,8 +63,8 @@ describe('profile picture', () => {
     for (let at = 0; at < 3; at += 1)
       team.request(team.ann, `file|#hall|${team.upload('ann', { bytes: 200_000 })}|`);
 
-    expect(team.machine.files()?.count).toBe(2);
-    expect(team.machine.files()?.find(id)).not.toBeNull();
+    expect(team.machine.files().count).toBe(2);
+    expect(team.machine.files().find(id)).not.toBeNull();
     expect(team.outcome(team.ben, `picture|${team.upload('ben')}`)).toMatch(/^full/);
   });
 
@@ -89,7 +89,7 @@ describe('profile picture', () => {
     const team = new Team();
     const id = team.upload('ann');
     team.request(team.ann, `picture|${id}`);
-    const files = team.machine.files()!;
+    const files = team.machine.files();
     files.takeChanges();
 
     for (const _ of ['first', 'repeated'])
@@ -98,14 +98,14 @@ describe('profile picture', () => {
 
     expect(profileOfAnn(team).picture).toBeUndefined();
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [id] });
-    expect(team.restored().people()?.auditLog).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
+    expect(team.restored().people().auditLog).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
   });
 
   it('does not share its file with an imported message', () => {
     const team = new Team();
     const id = team.upload('ann');
     team.request(team.ann, `picture|${id}`);
-    const file = team.machine.files()!.find(id);
+    const file = team.machine.files().find(id);
 
     // Import (`bring`) a message that claims the picture's file. It must arrive as plain text.
     const line = {
@@ -126,7 +126,7 @@ describe('profile picture', () => {
 
     expect([
       team.machine.exportViews().text(messageId(team.lastMessageId))?.text,
-      team.machine.files()?.count,
+      team.machine.files().count,
     ]).toEqual(['old', 1]);
   });
 
@@ -137,8 +137,8 @@ describe('profile picture', () => {
     team.ann.send('3|#hall|hello');
     team.ann.send(`mute|${team.lastMessageId}|yes`, 'profile|hours|22:00-07:00 UTC', 'profile|status|here');
 
-    const person = team.machine.people()!.byName('ann')!;
-    const { records } = await runView(exportPage(person, team.machine.conversations()!, [], 0));
+    const person = team.machine.people().byName('ann')!;
+    const { records } = await runView(exportPage(person, team.machine.conversations(), [], 0));
 
     expect(records[0]).toMatchObject({
       picture,

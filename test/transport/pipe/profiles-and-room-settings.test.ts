@@ -116,14 +116,3 @@ describe('notification settings', () => {
     expect([...received, ...phone.read()]).toContain('!changed|');
   });
 });
-
-describe('cluster on rules version 3', () => {
-  it.each(['people', 'people|a|b', 'profile', 'room|#den', 'rank|#den|ann|king', 'notify', 'welcome'])(
-    'rejects %s as an unknown command, without a usage hint',
-    (line) => {
-      const chat = new PipeHarness({}, {}, RULES.slice(0, 3));
-      const ann = chat.createUser('ann');
-      expect(ann.send(line).join()).toMatch(`"${line.split('|')[0]}" is no command`);
-    },
-  );
-});

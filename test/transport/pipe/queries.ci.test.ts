@@ -94,7 +94,7 @@ describe('queries', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
-    const first = chat.cluster.machine.conversations()!.last + 1;
+    const first = chat.cluster.machine.conversations().last + 1;
     ann.send(...Array.from({ length: 1_200 }, () => '3|#hall|hi'));
     ann.send(...Array.from({ length: 1_200 }, (_, at) => `react|${first + at}|👍`));
 
@@ -124,7 +124,7 @@ describe('queries', () => {
     bob.read();
     bob.stopReading();
 
-    const search = vi.spyOn(chat.cluster.machine.conversations()!, 'search');
+    const search = vi.spyOn(chat.cluster.machine.conversations(), 'search');
     bob.sendRaw('#1|search|nowhere\n');
     // This message is larger than bob's output limit, so it fills his socket.
     ann.sendRaw(`3|bob|${'x'.repeat(2_000)}\n`);

@@ -6,7 +6,6 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { RecurringCommands } from '../../../src/transport/pipe/recurring-commands.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
@@ -20,7 +19,12 @@ class FakeNode {
   leader = nodeId('n1');
   logAnswer: 'accepted' | 'refused' = 'accepted';
   dueTimers: readonly object[] = [];
-  readonly conversations = { hasDepartures: false, needsTrimming: false, dueTimers: () => this.dueTimers };
+  readonly conversations = {
+    hasDepartures: false,
+    hasSpaceToFree: false,
+    needsTrimming: false,
+    dueTimers: () => this.dueTimers,
+  };
   readonly people = {
     provider: null as object | null,
     hasExpiredSsoLogins: false,
@@ -36,7 +40,6 @@ class FakeNode {
       node: nodeId('n1'),
       log: { leader: () => this.leader },
       views: {
-        rulesVersion: VERSION_WITH.later,
         conversations: () => this.conversations,
         people: () => this.people,
       },

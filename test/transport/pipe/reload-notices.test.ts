@@ -7,12 +7,9 @@ import { describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
-import { RULES } from '../../../src/chat/versions.ts';
 import { SimulatedIrcClient } from '../irc/simulated-irc-client.ts';
 import type { SimulatedConnection } from './pipe-harness.ts';
 import { Team } from './team.ts';
-
-const newTeam = (): Team => new Team(RULES.length);
 
 /** Applies a node's commands in one batch. */
 function apply({ chat }: Team, ...bodies: readonly CommandBody[]): void {
@@ -39,7 +36,7 @@ const reloadsOf = (connection: SimulatedConnection): readonly string[] =>
 
 describe('the notice !reload', () => {
   it('comes once for each conversation and batch, only to devices, and adds no line', () => {
-    const team = newTeam();
+    const team = new Team();
     const { device } = team.device('ben');
     const [first, second, kept, last] = Array.from({ length: 4 }, () => write(team, team.ann, '#hall'));
     const direct = write(team, team.ann, 'ben');
@@ -53,7 +50,7 @@ describe('the notice !reload', () => {
   });
 
   it('leaves the hash of the state as it is without a notice', () => {
-    const [told, untold] = [newTeam(), newTeam()];
+    const [told, untold] = [new Team(), new Team()];
     for (const team of [told, untold]) team.device('ben');
     const ids = [told, untold].map((team) => write(team, team.ann, '#hall'));
 
@@ -66,7 +63,7 @@ describe('the notice !reload', () => {
   });
 
   it('covers only the lines that the account could see', () => {
-    const team = newTeam();
+    const team = new Team();
     const beforeJoining = write(team, team.ann, '#hall');
     const dan = team.chat.createUser('dan');
     dan.send('join|#hall', 'block|cleo');
@@ -86,7 +83,7 @@ describe('the notice !reload', () => {
   });
 
   it('begins at the first readable line if a batch removes too many lines to check each', () => {
-    const team = newTeam();
+    const team = new Team();
     const ids = Array.from({ length: 300 }, () => write(team, team.ann, '#hall'));
     team.chat.createUser('dan').send('join|#hall');
     const joined = team.lastMessageId;
@@ -99,8 +96,7 @@ describe('the notice !reload', () => {
   });
 
   it('reports an evicted file, unless an edit during a block hides that its message has one', () => {
-    // Before version 7 of the rules, a file needs no ticket.
-    const team = new Team(6);
+    const team = new Team();
     const file = team.upload('ann');
     team.request(team.ann, `file|#hall|${file}|look`);
     const id = team.lastMessageId;
@@ -115,7 +111,7 @@ describe('the notice !reload', () => {
   });
 
   it('has no fields after the node has loaded a snapshot', () => {
-    const team = newTeam();
+    const team = new Team();
     const { device } = team.device('ben');
 
     team.chat.n2.log.runUnseen();
@@ -126,7 +122,7 @@ describe('the notice !reload', () => {
 });
 
 it('the notice !deleted names a deleted account and the last line before its deletion', () => {
-  const team = newTeam();
+  const team = new Team();
   const { device } = team.device('ben');
   const dan = team.chat.createUser('dan');
   const last = write(team, team.ann, '#hall');
@@ -138,7 +134,7 @@ it('the notice !deleted names a deleted account and the last line before its del
 });
 
 it('an IRC client gets neither notice, and goes on receiving', () => {
-  const team = newTeam();
+  const team = new Team();
   team.chat.connect().send('1|dan|a long password', 'join|#hall', 'bye');
   team.chat.createUser('eve');
   const dan = new SimulatedIrcClient(team.chat);

@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { RULES } from '../../../src/chat/versions.ts';
+import { storedUnder } from './older-state.ts';
 import { PipeHarness, type HarnessNode } from './pipe-harness.ts';
 
 const HELLO = 'hello|a-client-id-of-22-to-64_chars|1';
@@ -32,7 +32,7 @@ class ReadMailbox {
     creator.send(`1|eve${password}`);
     creator.drop();
     this.ann.send('3|eve|code 1111');
-    this.#message = this.chat.cluster.machine.conversations()!.last;
+    this.#message = this.chat.cluster.machine.conversations().last;
 
     // A program would get its mailbox pushed at a login, so it reads the mailbox without one.
     this.client.send(this.#hello, ...(kind === 'device' ? [`#1|0|eve123${password}`] : []));
@@ -131,22 +131,23 @@ describe('a repeated read of a mailbox', () => {
   });
 });
 
-describe('a repeated refusal under version 3 of the rules', () => {
-  it('reveals no private room and no hidden message after a logout', () => {
-    const chat = new PipeHarness({}, {}, RULES.slice(0, 3));
-    chat.createUser('ann').send('create|#den|invited', '3|#den|secret');
-    const commands = ['#2|join|#den', `#3|delete|${chat.cluster.machine.conversations()!.last}`];
+describe('a refusal that version 3 of the rules has stored', () => {
+  it('reveals no private room and no hidden message when its command is repeated', () => {
+    const refuseEve = () => {
+      const chat = new PipeHarness();
+      chat.createUser('ann').send('create|#den|invited', '3|#den|secret');
+      const commands = ['#2|join|#den', `#3|delete|${chat.cluster.machine.conversations().last}`];
 
-    const client = chat.connect();
-    client.send(HELLO, '#1|1|eve');
-    const firstReplies = client.send(...commands);
+      const client = chat.connect();
+      client.send(HELLO, '#1|1|eve');
+      return { chat, client, commands, firstReplies: client.send(...commands) };
+    };
+    const { client, commands, firstReplies } = storedUnder(3, refuseEve, (it) => it.chat);
     expect(firstReplies).toEqual([
       expect.stringContaining('not-found'),
       expect.stringContaining('not-found'),
     ]);
 
-    // A login elsewhere ends the client's.
-    chat.connect().send('0|eve123');
     client.read();
     expect(client.send(...commands)).toEqual(firstReplies);
   });

@@ -29,7 +29,7 @@ describe('sending a file that a message already has', () => {
       team.ann.sendRaw(`delete|${message}\n`);
       team.ben.sendRaw(`#t|${line}\n`);
       expect(team.ben.send().find((reply) => reply.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
-      expect(team.machine.files()?.find(id)).toBeNull();
+      expect(team.machine.files().find(id)).toBeNull();
     },
   );
 

@@ -33,7 +33,7 @@ describe('room display names', () => {
       expect.objectContaining({ name, displayName }),
     );
     expect(readChat(team.summary(team.ben, name)).displayName).toBe(displayName);
-    expect(team.restored().conversations()?.room(team.account('ben'), typed)?.name).toBe(name);
+    expect(team.restored().conversations().room(team.account('ben'), typed)?.name).toBe(name);
   });
 
   it('adds a number to a derived name that is taken', () => {
@@ -85,14 +85,5 @@ describe('room display names', () => {
   ])('rejects %j', (line) => {
     const team = new Team();
     expect(team.outcome(team.ann, line)).toMatch(/^invalid/);
-  });
-
-  it('gives the old errors under version 5', () => {
-    const team = new Team(5);
-    for (const line of ['create|#büro', 'create|#büro|wide'])
-      expect(team.outcome(team.ann, line)).toContain('1 to 32 of A-Z a-z 0-9 _ - . and "büro" is not');
-    expect(team.outcome(team.ann, 'room|#hall|display|Büro')).toContain(
-      'room changes name, entry, shows, writes or topics',
-    );
   });
 });

@@ -41,7 +41,7 @@ describe('several files in one message', () => {
       false,
       false,
     ]);
-    expect(team.restored().files()?.count).toBe(3);
+    expect(team.restored().files().count).toBe(3);
   });
 
   it('sends files as a reply or comment, with one Activity entry for all of them', () => {
@@ -127,7 +127,7 @@ describe.each([
     ])
       expect(team.outcome(team.ben, line)).toMatch(new RegExp(`^invalid.* 4 MB at most.* ${setting}$`));
     expect(team.outcome(team.ben, `upload|${4 * MIB + 1}`)).toMatch(/^invalid.*larger than 4 MB/);
-    expect(team.machine.files()?.bytes).toBe(2);
+    expect(team.machine.files().bytes).toBe(2);
   });
 
   it('are kept if they fill it exactly', () => {
@@ -135,7 +135,7 @@ describe.each([
     setLimit(team, 4 * MIB);
 
     expect(team.outcome(team.ben, `files|#hall|${uploadsOf(team, MIB, 3 * MIB)}|`)).toMatch(/^ok/);
-    expect(team.machine.files()?.bytes).toBe(4 * MIB);
+    expect(team.machine.files().bytes).toBe(4 * MIB);
   });
 
   it('get the first reply if they were sent before the limit was lowered, and are resent', () => {

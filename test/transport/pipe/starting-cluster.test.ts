@@ -1,39 +1,61 @@
-/* A new cluster has version 1 of the rules until its first leader raises that. */
+/* Requests that arrive before a cluster has the version of the rules that they need. */
 
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import { RULES } from '../../../src/chat/versions.ts';
+import type { PipeContext } from '../../../src/transport/pipe/pipe-context.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
-const HELLO = `hello|${'a'.repeat(22)}|1`;
-const NEWER_LINES = [`${HELLO}|device`, 'rooms', 'join|#general', 'register|code|bob|plum-harbour-7'];
-
-function replyAtVersion1(line: string, { isStarting }: { isStarting: boolean }) {
-  const pipe = new PipeHarness({}, {}, RULES.slice(0, 1), undefined, [], { isStarting: () => isStarting });
-  return pipe.n1.connect().send(`#x|${line}`).join('\n');
+/** A chat whose rules are not raised yet. */
+function newCluster(services: Partial<PipeContext>): PipeHarness {
+  const upgrade = vi.spyOn(ChatMachine.prototype, 'behaviourChanged').mockReturnValueOnce();
+  const pipe = new PipeHarness({}, {}, RULES, undefined, [], services);
+  upgrade.mockRestore();
+  return pipe;
 }
 
-describe('a starting cluster', () => {
-  it.each(NEWER_LINES)('refuses %s only for the moment', (line) => {
-    expect(replyAtVersion1(line, { isStarting: true })).toMatch(/^#x\|unavailable\|.*still starting/m);
-    expect(replyAtVersion1(line, { isStarting: false })).toMatch(/^#x\|invalid\|/m);
+it('a new cluster dates an account that is requested below the floor, and created after the rise', () => {
+  const clock = { nowMs: () => 0, wallTimeMs: () => Date.UTC(2027, 4, 1) };
+  const pipe = newCluster({ clock });
+
+  pipe.n1.connect().sendRaw('1|ann\n');
+  pipe.n1.turn();
+  pipe.cluster.machine.behaviourChanged(FLOOR);
+  pipe.settle();
+
+  expect(pipe.cluster.machine.people().byName('ann')).toMatchObject({ createdMs: clock.wallTimeMs() });
+});
+
+describe("a request that needs a version above the cluster's", () => {
+  const CLOSE = '#x|close|ben|1';
+
+  /** No command needs more than the floor, so `close` and the version before it stand in for such a pair. */
+  function connect({ isStarting }: { readonly isStarting: boolean }) {
+    const pipe = newCluster({ isStarting: () => isStarting });
+    pipe.cluster.machine.behaviourChanged(FLOOR - 1);
+    const gate = vi.spyOn(pipe.n1.service, 'isBelowFloor', 'get').mockReturnValue(false);
+    onTestFinished(() => gate.mockRestore());
+    return { pipe, connection: pipe.connect() };
+  }
+
+  it('is refused like an unknown command', () => {
+    const { connection } = connect({ isStarting: false });
+    expect(connection.send(CLOSE)).toEqual([expect.stringMatching(/^#x\|invalid\|.*"close" is no command/)]);
   });
 
-  it.each([HELLO, '1|ann'])('runs %s, which version 1 has', (line) => {
-    expect(replyAtVersion1(line, { isStarting: true })).toMatch(/^#x\|ok\|/m);
+  it('is refused only for the moment while the cluster starts', () => {
+    const { connection } = connect({ isStarting: true });
+    expect(connection.send(CLOSE)).toEqual([expect.stringMatching(/^#x\|unavailable\|.*still starting/)]);
   });
 
-  it('dates an account that is requested under version 1, and created after the upgrade', () => {
-    const clock = { nowMs: () => 0, wallTimeMs: () => Date.UTC(2027, 4, 1) };
-    const upgrade = vi.spyOn(ChatMachine.prototype, 'behaviourChanged').mockReturnValueOnce();
-    const pipe = new PipeHarness({}, {}, RULES, undefined, [], { clock, isStarting: () => true });
-    upgrade.mockRestore();
-
-    pipe.n1.connect().sendRaw('1|ann\n');
+  it('runs if a linearizable read shows that the node had missed the upgrade', () => {
+    const { pipe, connection } = connect({ isStarting: false });
+    connection.sendRaw(`${CLOSE}\n`);
     pipe.n1.turn();
-    pipe.cluster.machine.behaviourChanged(RULES.length);
-    pipe.settle();
 
-    expect(pipe.cluster.machine.people()?.byName('ann')).toMatchObject({ createdMs: clock.wallTimeMs() });
+    pipe.cluster.machine.behaviourChanged(FLOOR);
+    // Only the command's own rule asks for a login.
+    expect(connection.send()).toEqual([expect.stringMatching(/^#x\|denied\|/)]);
   });
 });

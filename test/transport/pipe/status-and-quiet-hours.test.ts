@@ -75,14 +75,4 @@ describe('quiet hours', () => {
       expect(team.outcome(team.ann, `profile|hours|${hours}`)).toMatch(/^invalid.*quiet hours are/);
     },
   );
-
-  it.each([`hours|${NIGHT}`, 'hours|never', 'until|2026-12-21', 'until|never'])(
-    'rejects profile|%s under version 5',
-    (rest) => {
-      const team = new Team(5);
-      expect(team.outcome(team.ann, `profile|${rest}`)).toContain(
-        'profile takes name, status, away, bot or quiet',
-      );
-    },
-  );
 });

@@ -15,14 +15,13 @@ const OTHER_SEED = 'TheSeedOfOtherCodes';
 const HUNDRED = Array.from({ length: 100 }, (_, at) => `person${at}@example.com`);
 
 let chat: AdministeredChat;
-const people = () => chat.harness.cluster.machine.people()!;
+const people = () => chat.harness.cluster.machine.people();
 
-function start(rules = RULES): void {
-  chat = new AdministeredChat(['ann', 'ben'], rules);
+beforeEach(() => {
+  chat = new AdministeredChat(['ann', 'ben']);
   chat.operate({ kind: 'grant-admin', name: 'ann' });
   chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
-}
-beforeEach(() => start());
+});
 
 /** Returns the fields of each address's line. */
 const invite = (list: string, seed = SEED): readonly (readonly string[])[] =>
@@ -94,13 +93,6 @@ describe('inviting a list', () => {
 
     expect(chat.open('eve', `register|${first}|eve|secret`)).toContain('this invitation is not known');
     expect(chat.open('eve', `register|${second}|eve|secret`)).toContain('eve123');
-  });
-
-  it('gets the reply to an unknown action under version 7', () => {
-    start(RULES.slice(0, 7));
-    const unknown = chat.type('ann', 'admin|paint|it');
-    for (const list of ['eve@example.com', ''])
-      expect(chat.type('ann', `admin|invite-team|${SEED}|${list}`)).toBe(unknown);
   });
 });
 
@@ -211,7 +203,6 @@ describe('a ban', () => {
     ['confirms an address', 'mail|new@example.com', /ticket=(\S+)/, 'verifyAddressTicket'],
     ['resets the password', 'admin|password-link|ben', /%7C(\S+)/, 'verifyResetTicket'],
   ] as const)('voids a link that %s, also after it is lifted', (_what, line, pattern, verify) => {
-    start(RULES.slice(0, 7));
     chat.turnOnEmail();
     const request = (): string => {
       chat.open('ben');
@@ -222,9 +213,10 @@ describe('a ban', () => {
     expect(chat.accountMail[verify](before)).not.toBeNull();
 
     chat.type('ann', 'admin|ban|ben');
-    // A ticket for a reset passes during the ban, so that the rules can name the ban as they refuse it.
+    // The rules, and not the node, refuse a ticket for a reset during the ban.
     if (verify === 'verifyAddressTicket') expect(chat.accountMail[verify](before)).toBeNull();
-    else expect(chat.open('ben', `0|ben123|${before}|a new one`)).toContain('closed this account');
+    else
+      expect(chat.open('ben', `0|ben123|${before}|a new one`)).toContain('this link was used, or is too old');
 
     chat.type('ann', 'admin|unban|ben');
     expect(chat.accountMail[verify](before)).toBeNull();
@@ -258,10 +250,4 @@ describe("the team's name", () => {
       expect(people().teamName).toBe('');
     },
   );
-
-  it('has no effect under version 7', () => {
-    start(RULES.slice(0, 7));
-    setName('"Acme"');
-    expect(noticesIn(newDevice().first)).toEqual(['!rules|7']);
-  });
 });

@@ -29,4 +29,4 @@ export const kindsIn = (lines: readonly string[]): (string | undefined)[] =>
  * The text of the push notification that this user would get for a message, or undefined if there is none.
  */
 export const notificationText = (team: Team, name: string, id = team.lastMessageId): string | undefined =>
-  team.machine.integrations()?.noticeFor(team.account(name), messageId(id))?.text;
+  team.machine.integrations().noticeFor(team.account(name), messageId(id))?.text;

@@ -5,8 +5,8 @@ import {
 import { Team } from './team.ts';
 
 /** A `Team` whose limits on rooms and blocks differ from the defaults. */
-export function teamWithLimits(version: number, limits: Partial<ConversationLimits>): Team {
-  const team = new Team(version);
+export function teamWithLimits(limits: Partial<ConversationLimits>): Team {
+  const team = new Team();
   team.chat.n1.service.nodeCommands.limitConversations(
     { ...DEFAULT_CONVERSATION_LIMITS, ...limits },
     () => {},

@@ -1,15 +1,12 @@
 import type { Upload } from '../../../src/uploads/upload.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
-import type { Rules } from '../../../src/chat/versions.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
-/**
- * A simulated chat under a given version of the rules. ann, ben and cleo are in #hall, which ann owns. Each
- * has a plain connection.
- */
+/** A simulated chat. ann, ben and cleo are in #hall, which ann owns. Each has a plain connection. */
 export class Team {
   readonly chat: PipeHarness;
   readonly ann: SimulatedConnection;
@@ -19,10 +16,8 @@ export class Team {
   /** Pending callbacks of the fake file service. */
   readonly #pendingCallbacks: (() => void)[] = [];
   #devices = 0;
-  /** The versions of the rules that the chat knows. */
-  readonly #rules: Rules[];
 
-  constructor(version = 6, limits: Partial<ChatLimits> = {}) {
+  constructor(version = NEWEST, limits: Partial<ChatLimits> = {}) {
     const files: FileService = {
       site: null,
       makeKey: () => 'key',
@@ -32,8 +27,7 @@ export class Team {
         this.#pendingCallbacks.push(() => done(upload?.account === account ? upload : null));
       },
     };
-    this.#rules = NEXT_RULES.slice(0, version);
-    this.chat = new PipeHarness({}, limits, this.#rules, undefined, [], { files });
+    this.chat = new PipeHarness({}, limits, NEXT_RULES.slice(0, version), undefined, [], { files });
     [this.ann, this.ben, this.cleo] = [
       this.chat.createUser('ann'),
       this.chat.createUser('ben'),
@@ -44,18 +38,12 @@ export class Team {
     for (const it of [this.ann, this.ben, this.cleo]) it.read();
   }
 
-  /** Switches the chat to the next version of the rules. */
-  upgrade(): void {
-    this.#rules.push(NEXT_RULES[this.#rules.length]!);
-    this.machine.behaviourChanged(this.#rules.length);
-  }
-
   get machine() {
     return this.chat.cluster.machine;
   }
 
   get lastMessageId(): number {
-    return this.machine.conversations()?.last ?? 0;
+    return this.machine.conversations().last;
   }
 
   account(name: string) {
@@ -115,6 +103,7 @@ export class Team {
       bytes: 100,
       checksum: '',
       account: this.account(owner),
+      clusterMs: this.machine.files().ticketClusterMs,
       ...image,
       ...overrides,
     });

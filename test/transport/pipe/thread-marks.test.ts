@@ -1,20 +1,16 @@
-/* The read marks of threads, and the bounds of all marks in Activity, from version 12 of the rules on. */
+/* The read marks of threads, and the bounds of all marks in Activity. */
 
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { MAX_READ_ENTRIES, markLimit, readEntriesIn } from '../../../src/chat/text/entry-marks.ts';
 import { NOTHING_READ, isUnread } from '../../../src/chat/text/unread.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { readChange, type Change } from '../../../src/client/notices.ts';
+import { storedUnder } from './older-state.ts';
 import { Team } from './team.ts';
 
 /** A team in which ben asks ann questions in threads. */
 class Threads extends Team {
-  constructor(version: number = VERSION_WITH.threadMarks) {
-    super(version);
-  }
-
   /** Runs a line of ben's or ann's at a pace that no rate limit refuses. */
   run(name: 'ann' | 'ben', line: string): string {
     this.chat.advance(100);
@@ -44,7 +40,7 @@ class Threads extends Team {
 
   async isPushed(id: number): Promise<boolean> {
     const match = await runView(this.#views.activityMatch(this.account('ann'), messageId(id)));
-    return this.machine.integrations()!.noticeFor(this.account('ann'), messageId(id), match!) !== null;
+    return this.machine.integrations().noticeFor(this.account('ann'), messageId(id), match!) !== null;
   }
 
   async mentionsInEmail(): Promise<number> {
@@ -54,7 +50,7 @@ class Threads extends Team {
   }
 
   get #views() {
-    return this.machine.conversations()!;
+    return this.machine.conversations();
   }
 }
 
@@ -112,10 +108,6 @@ describe('thread-read', () => {
   it.each(['thread-read', 'thread-read|17', 'thread-read|17|x', 'thread-read|0|5'])('refuses %j', (line) => {
     expect(new Threads().run('ann', line)).toMatch(/^invalid\|.*as in thread-read\|17\|20/);
   });
-
-  it.each(['thread-read|1|2', 'activity-unread'])('%j is refused under version 11', (line) => {
-    expect(new Threads(11).run('ann', line)).not.toMatch(/^ok/);
-  });
 });
 
 describe('an overflow of the marks in Activity', () => {
@@ -153,15 +145,16 @@ it('!activity-marks hides no unread mention from a client that knows only its re
 
 describe('the upgrade to version 12', () => {
   it('keeps what the full list of version 11 had read, and reads nothing more', async () => {
-    const team = new Threads(11);
-    const [, ...replies] = team.begin(MAX_READ_ENTRIES + 100);
-    const skipped = replies[50]!;
-    for (const id of replies.slice(0, -80)) if (id !== skipped) team.run('ann', `activity-read|${id}|only`);
-    const before = await team.unread();
-    expect(before).toEqual([skipped, ...replies.slice(-80)]);
+    const readMost = () => {
+      const team = new Threads();
+      const [, ...replies] = team.begin(MAX_READ_ENTRIES + 100);
+      const skipped = replies[50]!;
+      for (const id of replies.slice(0, -80)) if (id !== skipped) team.run('ann', `activity-read|${id}|only`);
+      return { team, replies, skipped };
+    };
+    const { team, replies, skipped } = storedUnder(11, readMost, (it) => it.team.chat);
 
-    team.upgrade();
-    expect(await team.unread()).toEqual(before);
+    expect(await team.unread()).toEqual([skipped, ...replies.slice(-80)]);
     expect(team.device('ann').atLogin).toContainEqual(
       expect.stringMatching(`^!activity-marks.*\\|${replies[19]}\\|$`),
     );

@@ -1,6 +1,6 @@
 /*
- * How a node passes the cluster times of upload tickets to the rules, from version 7 on. A ticket is valid
- * for `SPENT_FOR_MS`, and one from before version 7 has no time. Each upload here is named after its ticket.
+ * How a node passes the cluster times of upload tickets to the rules. A ticket is valid for `SPENT_FOR_MS`,
+ * and an upload from before version 7 has no time. Each upload here is named after its ticket.
  *
  * `file`, `answer` (a file as a reply), `files` and `picture` all take the ID of an upload.
  */
@@ -9,7 +9,6 @@ import { describe, expect, it } from 'vitest';
 import { SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { RULES } from '../../../src/chat/versions.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const NOW_MS = 2 * SPENT_FOR_MS;
@@ -18,7 +17,7 @@ const CLUSTER_TIMES: Readonly<Record<string, number>> = { [FRESH]: NOW_MS, [EXPI
 const IMAGE = { name: 'a.png', type: 'image/png', width: 1, height: 1, bytes: 1, checksum: '' };
 
 /** Returns a function that sends a request of ann, and returns its reply. Her first message has the ID 2. */
-function annUnder(version: number): (line: string, tag?: string) => string | undefined {
+function startChat(): (line: string, tag?: string) => string | undefined {
   const callbacks: (() => void)[] = [];
   const files: FileService = {
     site: null,
@@ -29,7 +28,7 @@ function annUnder(version: number): (line: string, tag?: string) => string | und
       callbacks.push(() => done({ ...IMAGE, id, account, clusterMs: CLUSTER_TIMES[id] })),
   };
 
-  const chat = new PipeHarness({}, {}, RULES.slice(0, version), undefined, [], { files });
+  const chat = new PipeHarness({}, {}, RULES, undefined, [], { files });
   chat.cluster.timeMs = NOW_MS;
   const ann = chat.createUser('ann');
   ann.send('create|#hall', '3|#hall|hello');
@@ -48,8 +47,8 @@ function annUnder(version: number): (line: string, tag?: string) => string | und
 describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'])(
   'the request %s',
   (line) => {
-    it('sends an upload once under version 7, even if the nodes still have it', () => {
-      const ask = annUnder(NEWEST);
+    it('sends an upload once, even if the nodes still have it', () => {
+      const ask = startChat();
       expect(ask(line.replace('ID', FRESH))).toMatch(/^ok/);
 
       // The file's message follows ann's first one, and so has the ID 3.
@@ -60,7 +59,7 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
     });
 
     it('gets its stored result if it is repeated after the login has ended', () => {
-      const ask = annUnder(NEWEST);
+      const ask = startChat();
       const clientId = 'c'.repeat(22);
       ask(`hello|${clientId}|1|device`);
       ask('0|ann123', '1');
@@ -73,21 +72,17 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
     });
 
     it('asks for a new upload if its ticket is from before the upgrade to version 7', () => {
-      expect(annUnder(NEWEST)(line.replace('ID', OLD_FORMAT))).toMatch(/^not-found.*upload it again/);
-    });
-
-    it('is submitted without a ticket under version 6', () => {
-      expect(annUnder(6)(line.replace('ID', FRESH))).toMatch(/^ok/);
+      expect(startChat()(line.replace('ID', OLD_FORMAT))).toMatch(/^not-found.*upload it again/);
     });
   },
 );
 
-describe('several files in one message under version 7', () => {
+describe('several files in one message', () => {
   it.each([
     ['has expired', EXPIRED],
     ['has no time', OLD_FORMAT],
   ])('are refused together if one ticket %s', (_, id) => {
-    const ask = annUnder(NEWEST);
+    const ask = startChat();
     expect(ask(`files|#hall|${FRESH},${id}|`)).toMatch(/^not-found.*upload it again/);
     expect(ask(`files|#hall|${FRESH}|`)).toMatch(/^ok/);
   });

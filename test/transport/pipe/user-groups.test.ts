@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { readNotice } from '../../../src/client/notices.ts';
 import { readUserGroup } from '../../../src/client/user-groups.ts';
 import { Team } from './team.ts';
@@ -9,7 +7,7 @@ const NOTICE = '!user-groups|';
 
 describe('user groups in the protocol', () => {
   it('are listed with `since` only for the caller', () => {
-    const team = new Team(NEWEST);
+    const team = new Team();
     team.ben.send('user-group|oncall|ben|yes', 'user-group|Devs|ben|yes');
     team.ann.send('user-group|oncall|ann|yes');
 
@@ -25,7 +23,7 @@ describe('user groups in the protocol', () => {
   });
 
   it('are announced at each change, and at login only if there are any', () => {
-    const team = new Team(NEWEST);
+    const team = new Team();
     const { device, atLogin } = team.device('cleo');
     expect(atLogin).not.toContain(NOTICE);
 
@@ -39,7 +37,7 @@ describe('user groups in the protocol', () => {
   });
 
   it("add a mention to a member's live Activity, and reload the counts on leaving", () => {
-    const team = new Team(NEWEST);
+    const team = new Team();
     team.ben.send('user-group|oncall|ben|yes');
     const { device } = team.device('ben');
     device.send('#2|activity|watch');
@@ -50,10 +48,5 @@ describe('user groups in the protocol', () => {
 
     expect(device.send('#3|user-group|oncall|ben|no')).toContain('!changed|');
     expect(team.summary(team.ben)).toContain('mentions=0');
-  });
-
-  it.each(['user-groups', 'user-group|oncall|ann|yes'])('are refused under older rules: %s', (line) => {
-    const team = new Team(VERSION_WITH.userGroups - 1);
-    expect(team.outcome(team.ann, line)).toMatch(/^invalid\|/);
   });
 });

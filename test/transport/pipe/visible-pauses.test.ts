@@ -17,8 +17,8 @@ const MINUTE_MS = 60_000;
 const NOON_MS = Date.parse('2026-01-31T12:00Z');
 
 /** A team in which a device of ben watches people. `setMinute` moves the wall clocks to a time after noon. */
-function watchedTeam(version = 8) {
-  const team = new Team(version);
+function watchedTeam() {
+  const team = new Team();
   const { device } = team.device('ben');
   device.send('#2|who|on');
 
@@ -75,13 +75,6 @@ describe('a pause of notifications', () => {
     expect(isAnnPaused()).toBe(true);
     team.chat.advance(10);
     expect(isAnnPaused()).toBe(false);
-  });
-
-  it('is hidden under version 7', () => {
-    const { team, device, setMinute, isAnnPaused } = watchedTeam(7);
-    team.ann.send('profile|quiet|2026-02-01');
-    setMinute(1);
-    expect([device.read(), isAnnPaused()]).toEqual([[], false]);
   });
 });
 

@@ -13,17 +13,11 @@ function hallLine(team: Team): string {
 }
 
 it("the list of rooms says how many of a room's members are webhooks, also to others", () => {
-  const team = new Team(8);
+  const team = new Team();
   expect(hallLine(team)).not.toContain('hooks=');
 
   team.ann.send(CREATE_HOOK);
   expect(readRoom(hallLine(team))).toMatchObject({ members: 4, hooks: 1 });
   team.cleo.send('leave|#hall');
   expect(readRoom(hallLine(team))).toMatchObject({ role: 'none', members: 3, hooks: 1 });
-});
-
-it('under version 7, the list of rooms has no such field', () => {
-  const team = new Team(7);
-  team.ann.send(CREATE_HOOK);
-  expect(hallLine(team)).toBe('#hall|entry=open;members=4;role=member;shows=joining|');
 });

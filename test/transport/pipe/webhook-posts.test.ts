@@ -24,25 +24,25 @@ type Post = Partial<Extract<ExternalCommand, { readonly kind: 'post' }>>;
 
 /** Ann has created the webhook `ci` in #hall. She owns #dev, and Ben owns #den. */
 class HookTeam extends Team {
-  constructor(version = 7) {
-    super(version);
+  constructor() {
+    super();
     this.ann.send('create|#dev', `hook|#hall|ci|${CODE}`);
     this.ben.send('create|#den', 'join|#dev');
   }
 
   /** The webhook `ci`, or null if it is deleted. */
   get hook() {
-    return this.machine.integrations()!.hook(key);
+    return this.machine.integrations().hook(key);
   }
 
   /** The names of the rooms that have a webhook, in alphabetical order. */
   get rooms(): readonly string[] {
-    return this.machine.people()!.webhooks.map(({ room }) => room);
+    return this.machine.people().webhooks.map(({ room }) => room);
   }
 
   /** The index by which a post names a room. Ben is in every room. */
   indexOf(room: string) {
-    const conversations = this.machine.conversations()!;
+    const conversations = this.machine.conversations();
     const ben = this.account('ben');
     return conversations
       .conversationsOf(ben)
@@ -71,12 +71,12 @@ class HookTeam extends Team {
       text: `file ${i}`,
       file: { id: `${i}`.padStart(32, 'a'), name: `${i}.txt`, type: 'text/plain', bytes: 5, checksum: '' },
     }));
-    return { parts, ticket: { account: uploader, clusterMs: this.machine.files()!.ticketClusterMs ?? 0 } };
+    return { parts, ticket: { account: uploader, clusterMs: this.machine.files().ticketClusterMs } };
   }
 
   /** The stored line with this message ID. */
   lineAt(id: number) {
-    return this.machine.conversations()!.line(this.account('ben'), id as MessageId);
+    return this.machine.conversations().line(this.account('ben'), id as MessageId);
   }
 }
 
@@ -95,12 +95,6 @@ describe('a webhook with several rooms', () => {
 
     team.ann.send(`hook|#dev|ci|${CODE}`);
     expect(team.rooms).toEqual(['#dev', '#hall']);
-  });
-
-  it('gains no room before version 7', () => {
-    const team = new HookTeam(6);
-    expect(team.outcome(team.ann, `hook|#dev|ci|${CODE}`)).toContain('another webhook has this code');
-    expect(team.post({ roomIndex: team.hook!.firstRoom })).toBe('unreadable');
   });
 
   it('gains no room from another user who knows its code', () => {
@@ -165,7 +159,7 @@ describe('a webhook with several rooms', () => {
 
     expect(team.rooms).toEqual(['#den', '#dev']);
     expect([team.post(), team.post({ roomIndex: hall })]).toEqual(['#den', 'no-room']);
-    expect(team.restored().people()!.webhooks).toEqual(team.machine.people()!.webhooks);
+    expect(team.restored().people().webhooks).toEqual(team.machine.people().webhooks);
   });
 
   it('is deleted with its last room', () => {
@@ -174,13 +168,13 @@ describe('a webhook with several rooms', () => {
     expect(team.rooms).toEqual(['#hall']);
 
     team.ann.send('unhook|#hall|ci');
-    expect([team.hook, team.machine.integrations()!.hasAccount('ci-bot')]).toEqual([null, false]);
+    expect([team.hook, team.machine.integrations().hasAccount('ci-bot')]).toEqual([null, false]);
   });
 
   it('is deleted in all rooms with its bot', () => {
     const team = withTwoRooms();
     team.operate({ kind: 'delete', name: 'ci-bot' });
-    expect(team.restored().people()!.webhooks).toEqual([]);
+    expect(team.restored().people().webhooks).toEqual([]);
     expect(team.ann.send('hooks|#dev').at(-1)).toBe('[0 webhooks]');
   });
 
@@ -190,7 +184,7 @@ describe('a webhook with several rooms', () => {
     team.post({ roomIndex: team.indexOf('#dev') });
 
     expect(team.request(team.ben, 'hooks|#hall')).not.toEqual(team.request(team.ben, 'hooks|#dev'));
-    const used = team.machine.people()!.webhooks.map(({ room, usedMs }) => [room, usedMs > 0]);
+    const used = team.machine.people().webhooks.map(({ room, usedMs }) => [room, usedMs > 0]);
     expect(used).toEqual([
       ['#dev', true],
       ['#hall', false],
@@ -241,7 +235,7 @@ describe("a webhook's post", () => {
     expect(team.post(team.files(11))).toBe('too-many-files');
     expect(team.post(team.files(10))).toBe('#hall');
     expect(team.lineAt(team.lastMessageId)).toMatchObject({ kind: 'notice', text: 'file 9' });
-    expect(team.restored().files()!.count).toBe(10);
+    expect(team.restored().files().count).toBe(10);
 
     // The file of this post has the same ID as the first of those ten.
     expect(team.post(team.files(1))).toBe('file-sent');

@@ -2,27 +2,22 @@
  * The limits that all webhooks of one user, their creator, share on a node. Each webhook posts as an account
  * of its own, its bot. A webhook of an operator has no creator, and is exempt.
  *
- * `charge` counts a post, or throws if it exceeds a limit. It returns a function that takes the post back.
+ * `check` throws at a limit. `charge` counts a post, and returns a function that takes it back.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
 import type { HookView } from '../../../src/chat/views/hook-view.ts';
-import { CreatorLimits, type PostSize } from '../../../src/transport/webhooks/creator-limits.ts';
+import { CreatorLimits } from '../../../src/transport/webhooks/creator-limits.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { HookError } from '../../../src/transport/webhooks/webhook-errors.ts';
-import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
-import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
+import { EMPTY_CHAT, adminSourceWith } from '../http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from '../http/stub-status.ts';
 
-/** The bytes of files that one creator's webhooks may post in a day. */
-const QUOTA = 2 ** 20;
-const DAY_MS = 24 * 3_600_000;
-const SHORT = { textBytes: 10, fileBytes: 0 };
-const LONG = { textBytes: 8_000, fileBytes: 0 };
-const FILE = { textBytes: 10, fileBytes: QUOTA / 4 };
+/** The bytes of text in a post. */
+const [SHORT, LONG] = [10, 8_000];
 
 /** The account numbers of two creators and a bot. */
 const [ANN, BOB, BOT] = [1, 2, 7];
@@ -34,30 +29,14 @@ const hookOf = (creator: number | null, bot: number): HookView => ({
   creator: creator === null ? null : accountIndex(creator),
 });
 
-it('CreatorLimits leaves files to rules that have one share for each creator', () => {
-  const limits = new CreatorLimits(() => QUOTA);
-  const postThroughNewBots = (hasCreatorShares: boolean) => (): void => {
-    for (let bot = 100; bot < 110; bot++) {
-      const hook = { ...hookOf(ANN, bot), hasCreatorShares };
-      limits.checkUpload(hook, FILE.fileBytes);
-      limits.charge(hook, FILE);
-    }
-  };
-
-  expect(postThroughNewBots(false)).toThrow('daily limit for files');
-  expect(postThroughNewBots(true)).not.toThrow();
-});
-
 function createLimits() {
   const clock = { nowMs: 0 };
-  const limits = new CreatorLimits(
-    () => QUOTA,
-    () => clock.nowMs,
-  );
+  const limits = new CreatorLimits(() => clock.nowMs);
   let bots = 100;
 
-  function isAccepted(hook: HookView, size: PostSize): boolean {
+  function isAccepted(hook: HookView, size: number): boolean {
     try {
+      limits.check(hook);
       limits.charge(hook, size);
       return true;
     } catch (error) {
@@ -67,7 +46,7 @@ function createLimits() {
   }
 
   /** Posts once through each of 500 new webhooks. Returns how many posts were accepted. */
-  function flood(creator: number | null, size: PostSize): number {
+  function flood(creator: number | null, size: number): number {
     let accepted = 0;
     for (let post = 0; post < 500; post++) {
       bots += 1;
@@ -82,11 +61,10 @@ function createLimits() {
 describe('CreatorLimits', () => {
   // `atOnce` posts are accepted in a burst, and `later` more after `laterMs`. One webhook's burst is 60
   // posts. A creator gets four times that in posts, twice that in texts of the longest size, and two more of
-  // either each second. Four files fill the quota of a day.
+  // either each second.
   it.each([
     { what: 'posts', size: SHORT, atOnce: 240, laterMs: 1_000, later: 2 },
     { what: 'bytes of text', size: LONG, atOnce: 120, laterMs: 1_000, later: 2 },
-    { what: 'bytes of files', size: FILE, atOnce: 4, laterMs: DAY_MS, later: 4 },
   ])("limits the $what of a user's webhooks together", ({ size, atOnce, laterMs, later }) => {
     const { clock, flood } = createLimits();
     expect(flood(ANN, size)).toBe(atOnce);
@@ -100,24 +78,24 @@ describe('CreatorLimits', () => {
     expect(flood(ANN, size)).toBe(later);
   });
 
-  it('never refuses a single webhook at its own full rate, with the longest texts and files', () => {
+  it('never refuses a single webhook at its own full rate, with the longest texts', () => {
     const { clock, isAccepted } = createLimits();
     for (let post = 0; post < 1_000; post++) {
       // A webhook may post 60 messages at once, and then one a second.
       if (post >= 60) clock.nowMs += 1_000;
-      expect(isAccepted(hookOf(ANN, BOT), { textBytes: 20_000, fileBytes: QUOTA })).toBe(true);
+      expect(isAccepted(hookOf(ANN, BOT), 20_000)).toBe(true);
     }
   });
 
   it('does not count a post that was taken back', () => {
     const { limits, flood } = createLimits();
     for (let post = 0; post < 500; post++) {
-      const takeBack = limits.charge(hookOf(ANN, BOT), { ...LONG, fileBytes: QUOTA });
+      const takeBack = limits.charge(hookOf(ANN, BOT), LONG);
       takeBack();
     }
 
-    // The whole allowance is left: 240 posts, of which four can have a file.
-    expect([flood(ANN, FILE), flood(ANN, SHORT)]).toEqual([4, 236]);
+    // The whole allowance is left.
+    expect(flood(ANN, SHORT)).toBe(240);
   });
 });
 
@@ -136,8 +114,12 @@ describe("a post over the limit of the webhook's creator", () => {
         isCurrentWithin: async () => true,
         wallTimeMs: Date.now,
         nodeCommands: { submit: (_, done) => done('done', result) },
+        // It cannot issue a ticket, so an attempt to store a file would fail in another way.
+        files: { views: () => EMPTY_CHAT.files(), store: { discardBody() {} } } as never,
       },
     });
+
+    app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
 
     const text = 'x'.repeat(8_000);
     let codes = 0;
@@ -170,39 +152,13 @@ describe("a post over the limit of the webhook's creator", () => {
   });
 
   it('is refused before its file is stored, so that retries leave no unsent uploads', async () => {
-    // Ann has two webhooks. Her quota of 1,000 bytes fits one file of 900.
-    const files = {
-      views: () => ({ limits: { file: 10_000, inAll: 10_000, ofSender: 1_000 }, sentBy: () => undefined }),
-    };
-    const upload = { id: 'f'.repeat(32), name: 'a', type: '', bytes: 900, account: 1 };
-    const store = { replicateUnsent: async () => upload, discardBody() {} };
-    const bots = { [hookKeyOf('first')]: 1, [hookKeyOf('second')]: 2 };
-    const hook = (key: string) => ({
-      ...hookOf(ANN, BOT),
-      bot: hookOf(ANN, bots[key]!).bot,
-      hasRichPosts: true,
-    });
+    // The limits stand still, and so are still used up when the file arrives.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
+    const post = createNode();
+    for (let posts = 0; posts < 120; posts++) await post('/hooks/CODE');
 
-    const app = buildHttpApp({
-      address: { host: '127.0.0.1', port: 0 },
-      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
-      admin: adminSourceWith(),
-      hooks: {
-        views: () => ({ hook, hasAccount: () => false }),
-        isCurrentWithin: async () => true,
-        wallTimeMs: Date.now,
-        nodeCommands: { submit: (_, done) => done('done') },
-        // It cannot issue a ticket, so an attempt to store a file would get status 500.
-        files: { ...files, store } as never,
-      },
-    });
-    app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
-    const post = (url: string, code: string, payload: string | object) =>
-      app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${code}` } });
-
-    // The first webhook posts a file, so the second may not upload one.
-    expect((await post('/api/v4/posts', 'first', { file_ids: [upload.id] })).statusCode).toBe(201);
-    expect((await post('/api/v4/files?filename=b', 'second', 'x'.repeat(900))).body).toContain('daily limit');
+    expect((await post('/api/v4/files?filename=b')).body).toContain('posting too fast');
   });
 
   it('is not caused by posts that the chat refused', async () => {

@@ -2,7 +2,7 @@ import { accountIndex, conversationIndex } from '../../../src/chat/ids.ts';
 import { NO_NAMES } from '../../../src/chat/text/slack/dialects.ts';
 import type { HookView } from '../../../src/chat/views/hook-view.ts';
 
-/** A webhook with one room, in a cluster whose webhooks post only text. */
+/** A webhook with one room. */
 export const STUB_HOOK: HookView = {
   bot: { index: accountIndex(7), name: 'build-bot' },
   creator: null,

@@ -17,7 +17,7 @@ import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { withoutStraySlashes } from '../../../src/transport/webhooks/webhooks.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
-import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
+import { EMPTY_CHAT, adminSourceWith } from '../http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from '../http/stub-status.ts';
 
@@ -33,10 +33,6 @@ const POSTED: ChatResult = {
   id: 0,
   wallTimeMs: 0,
 };
-/**
- * A webhook in a cluster whose rules support rooms, threads and files in a post. The default one has none.
- */
-const RICH = { hasRichPosts: true };
 
 interface Stub {
   /** The answer to every command. */
@@ -83,7 +79,10 @@ function createNode({
           done(...answer);
         },
       },
-      files: { views: () => null, store: { replicateUnsent: async () => upload, discardBody() {} } } as never,
+      files: {
+        views: () => EMPTY_CHAT.files(),
+        store: { replicateUnsent: async () => upload, discardBody() {} },
+      } as never,
       ...overrides,
     },
   });
@@ -150,31 +149,8 @@ describe('a failed post', () => {
     ['that no node can provide now', 503, 'unavailable'],
     ['that does not exist', 400, null],
   ] as const)('with an upload %s gets %i', async (_, status, upload) => {
-    const { mattermost } = createNode({ hook: RICH, upload });
+    const { mattermost } = createNode({ upload });
     expect((await mattermost({ file_ids: [FILE] })).statusCode).toBe(status);
-  });
-});
-
-describe('a webhook in a cluster whose rules support only plain posts', () => {
-  it('posts a reply as a plain message in its room, with a command that older nodes can read', async () => {
-    const { slack, mattermost, commands } = createNode();
-    // Both name message 17 as their thread.
-    await slack({ channel: '#other', thread_ts: '1700000000.000017', text: 'one' });
-    await mattermost({ channel_id: 'other', root_id: `p${'17'.padStart(25, '0')}`, message: 'two' });
-
-    expect(commands).toEqual(['one', 'two'].map((text) => ({ kind: 'post', key: KEY, text })));
-  });
-
-  it('refuses files, and advises running conclave upgrade', async () => {
-    const { post, mattermost, commands } = createNode();
-    const replies = [
-      await post('/api/files.getUploadURLExternal', 'filename=a&length=1'),
-      await post('/api/v4/files?filename=a', 'bytes'),
-      await mattermost({ message: 'x', file_ids: [FILE] }),
-    ];
-
-    for (const { body } of replies) expect(body).toContain('run conclave upgrade');
-    expect(commands).toEqual([]);
   });
 });
 
@@ -182,7 +158,7 @@ describe('a node that lags', () => {
   it('catches up when it does not know the room of a post, and then posts to that room', async () => {
     // Only the node that has caught up finds #private among the webhook's rooms.
     const privateRoom = 9;
-    const { slack, commands } = createNode({ current: { ...RICH, findRoom: () => privateRoom as never } });
+    const { slack, commands } = createNode({ current: { findRoom: () => privateRoom as never } });
     await slack({ channel: '#private', text: 'x' });
     expect(commands).toMatchObject([{ roomIndex: privateRoom }]);
   });
@@ -194,7 +170,7 @@ describe('a node that lags', () => {
   ])(
     'answers a webhook that has %s with status %i, if it cannot catch up',
     async (_, status, hasSeveralRooms) => {
-      const { post } = createNode({ hook: { ...RICH, hasSeveralRooms }, current: null });
+      const { post } = createNode({ hook: { hasSeveralRooms }, current: null });
       expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(status);
     },
   );
@@ -237,7 +213,10 @@ describe("a form over 256 KiB for Slack's API", () => {
     const { slackForm, commands } = createNode();
     const text = character.repeat(40_000);
     expect((await slackForm(formOf(text))).json().ok).toBe(true);
-    expect((commands as { text: string }[]).map((it) => it.text).join('')).toBe(text);
+
+    const posts = commands as { text: string; moreTexts: { text: string }[] }[];
+    const parts = posts.flatMap((first) => [first, ...first.moreTexts]);
+    expect(parts.map((it) => it.text).join('')).toBe(text);
   });
 
   it.each([
@@ -295,12 +274,6 @@ describe('the conversion of a post', () => {
     await mattermost({ props: { attachments: [{ text: '*soon*' }] } });
     expect(commands).toMatchObject([{ text: '*soon*' }]);
   });
-});
-
-it('an edit is refused for good by rules without edits, and posts nothing', async () => {
-  const { post, commands } = createNode({ hook: RICH });
-  const reply = await post('/api/chat.update', { ts: '1700000000.000017', text: 'x' });
-  expect([reply.statusCode, reply.json().error, commands]).toEqual([200, 'cant_update_message', []]);
 });
 
 describe('api.test', () => {
@@ -406,8 +379,8 @@ describe('a post that names uploads', () => {
   function nodeWith(find: (id: string) => object | null) {
     const searches: string[] = [];
     const replicateUnsent = async (id: string) => (searches.push(id), find(id));
-    const files = { views: () => null, store: { replicateUnsent } };
-    return { searches, ...createNode({ hook: RICH, overrides: { files } }) };
+    const files = { views: () => EMPTY_CHAT.files(), store: { replicateUnsent } };
+    return { searches, ...createNode({ overrides: { files } }) };
   }
 
   it('gets ten of them, and is refused with eleven', async () => {
@@ -490,7 +463,7 @@ it('the first upload of a new cluster waits until the key for tickets is stored'
       done(uploadKey === null ? { why: 'there is no key' } : { ticket: `${FILE}.1.1.signature` }),
   };
   const files = { views: () => ({ uploadKey, limits: { file: 100 }, refusalOfUpload: () => null }), service };
-  const node = createNode({ hook: RICH, overrides: { files, nodeCommands: { submit } } });
+  const node = createNode({ overrides: { files, nodeCommands: { submit } } });
 
   const reply = await node.post('/api/files.getUploadURLExternal', { filename: 'a.txt', length: 1 });
   expect(reply.json()).toMatchObject({ ok: true, upload_url: expect.stringContaining('signature') });

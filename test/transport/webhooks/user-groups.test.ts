@@ -11,7 +11,7 @@ const REFERENCE = '<!subteam^S012|@oncall>';
 /** Converts, splits and posts a message. Returns how often it mentions bob, who is in `@oncall`. */
 async function mentionsBy(message: Record<string, unknown>): Promise<number | undefined> {
   const users = new UserGroupUsers();
-  const hook = users.chat.machine.integrations()!.hook(CODE)!;
+  const hook = users.chat.machine.integrations().hook(CODE)!;
   const senders: Partial<HookSenders> = { catchUp: () => Promise.resolve(true), current: () => hook };
   const converted = await convertWithNames(senders as HookSenders, hook as Sender, (names) =>
     messageText('', message, () => false, names),

@@ -4,9 +4,6 @@
  * A webhook serves one or more rooms, and a post's `channel` chooses among them. A channel that names a
  * person, in Slack's or Mattermost's form, is refused, because a room would see a message that was meant to
  * be private. A node that does not know a code or a room first catches up with the leader.
- *
- * `STUB_HOOK` is a webhook with one room, in a cluster whose rules support only plain posts. `hasRichPosts`
- * means that they support rooms, threads and files.
  */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -24,7 +21,7 @@ const FILE = { id: 'f'.repeat(32), name: 'a.csv', type: 'text/csv', bytes: 1 };
 const FIRST_ROOM = STUB_HOOK.firstRoom;
 const OTHER_ROOM = conversationIndex(9);
 
-const ONE_ROOM: HookView = { ...STUB_HOOK, hasRichPosts: true };
+const ONE_ROOM = STUB_HOOK;
 const TWO_ROOMS: HookView = {
   ...ONE_ROOM,
   hasSeveralRooms: true,
@@ -142,11 +139,11 @@ describe("a webhook's message for one person", () => {
     // Mattermost names a direct channel after the IDs of its two users.
     `${'a1'.repeat(13)}__${'b2'.repeat(13)}`,
   ])('is refused on every route and in every spelling of the key: %j', async (channel) => {
-    for (const hook of [STUB_HOOK, ONE_ROOM, TWO_ROOMS]) {
+    for (const hook of [ONE_ROOM, TWO_ROOMS]) {
       const { post, posts } = createNode(hook);
       for (const [url, body] of [...requestsFor(channel), ...oddRequestsFor(channel)]) {
-        // An upload needs rules that support files, and may list several channels.
-        if (url === UPLOAD && (!hook.hasRichPosts || channel.includes(','))) continue;
+        // An upload may list several channels.
+        if (url === UPLOAD && channel.includes(',')) continue;
         expect((await post(url, body)).body, JSON.stringify([url, body])).toContain('direct message');
       }
       expect(posts).toEqual([]);

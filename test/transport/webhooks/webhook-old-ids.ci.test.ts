@@ -1,7 +1,7 @@
 /* A script's old IDs and names on every route that posts, with a real chat behind a node that may lag. */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { NEWEST, VERSION_WITH } from '../../../src/chat/version-table.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { CODE, ImportedRooms } from '../../chat/views/imported-rooms.ts';
@@ -12,8 +12,8 @@ const HOOK = `/hooks/${CODE}`;
 const ROUTES = [HOOK, '/api/chat.postMessage', '/api/v4/posts'];
 
 /** A webhook for #ops and #dev, and a node in front of it. */
-function createNode(rules = NEWEST) {
-  const rooms = new ImportedRooms(rules);
+function createNode() {
+  const rooms = new ImportedRooms(NEWEST);
   rooms.importRoom('slack T1 C04OPS0X1YZ', '#ops');
   rooms.importRoom('slack T1 C04DEV0X1YZ', '#dev');
   rooms.serve('#ops', '#dev');
@@ -63,7 +63,7 @@ function createNode(rules = NEWEST) {
 
 describe.each(ROUTES)('a post to %s', (url) => {
   it('finds a room by its old ID or name, even one that was added a moment ago', async () => {
-    const { rooms, lag, post, posts } = createNode(VERSION_WITH.oldRoomNames);
+    const { rooms, lag, post, posts } = createNode();
     lag();
     rooms.importRoom('slack T1 C0123456789', '#deployment2', { oldName: 'deployment' });
     rooms.serve('#deployment2');

@@ -26,10 +26,7 @@ class Node {
   readonly chat: PostingChat;
   readonly commands: ExternalCommand[] = [];
   /** No time passes for these limits. */
-  readonly creators = new CreatorLimits(
-    () => 2 ** 30,
-    () => 0,
-  );
+  readonly creators = new CreatorLimits(() => 0);
   /** Replaces the outcomes of the next commands, which then have no effect. Null lets one run. */
   outcomes: (Parameters<TaskDone> | null)[] = [];
   /** How many of the next commands are accepted, and then dropped because the node's incarnation ends. */
@@ -38,7 +35,7 @@ class Node {
   readonly #senders: HookSenders;
   readonly #poster: HookPoster;
 
-  constructor(version: number, chat = new PostingChat(version)) {
+  constructor(chat = new PostingChat()) {
     this.chat = chat;
     chat.hook('ci', KEY);
     // The cluster's clock is a day ahead of this machine's, so that real time drains no rate limit.
@@ -55,7 +52,7 @@ class Node {
   }
 
   get sender() {
-    return { ...this.chat.machine.integrations()!.hook(KEY)!, key: KEY, request: {} as FastifyRequest };
+    return { ...this.chat.machine.integrations().hook(KEY)!, key: KEY, request: {} as FastifyRequest };
   }
 
   post(text: string, fields: Partial<Post> = {}) {
@@ -75,7 +72,8 @@ class Node {
   takeCreatorPosts(): number {
     for (let count = 0; ; count += 1) {
       try {
-        this.creators.charge(this.sender, { textBytes: 0, fileBytes: 0 });
+        this.creators.check(this.sender);
+        this.creators.charge(this.sender, 0);
       } catch {
         return count;
       }
@@ -104,18 +102,18 @@ class Node {
   }
 }
 
-describe.each([7, 8])('under version %i, a long post', (version) => {
+describe('a long post', () => {
   it('is stored in order, the answer names its first part, and each part is charged', async () => {
-    const node = new Node(version);
+    const node = new Node();
     const { id } = await node.post(textOf(3));
     expect(node.parts).toBe('0,1,2');
     expect(id).toBe(node.chat.notices[0]?.id);
-    expect(node.commands).toHaveLength(version === 7 ? 3 : 1);
+    expect(node.commands).toHaveLength(1);
     expect(node.takeCreatorPosts()).toBe(240 - 3);
   });
 
   it('keeps 40,000 characters of four bytes each, with the code fence closed in every part', async () => {
-    const node = new Node(version);
+    const node = new Node();
     const lines = Array.from({ length: 39 }, () => '😀'.repeat(1_001));
     await node.post(`\`\`\`\n${lines.join('\n')}\n\`\`\`\n@bob look`);
 
@@ -126,7 +124,7 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   });
 
   it('has all its parts in its thread, and its files in the first', async () => {
-    const node = new Node(version);
+    const node = new Node();
     const { id } = await node.post('9 root');
     const file = { id: 'f'.repeat(32), name: 'log', type: 'text/plain', bytes: 10, checksum: '' };
     const upload = {
@@ -145,7 +143,7 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   });
 
   it('is refused whole if the rate limit lacks space, counting posts that still wait', async () => {
-    const node = new Node(version);
+    const node = new Node();
     const results = await Promise.allSettled([25, 25, 25].map((count) => node.post(textOf(count))));
     expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
     await expect(node.post(textOf(11))).rejects.toThrow(/^Nothing was posted: this text needs 11 messages/);
@@ -154,8 +152,8 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   });
 
   it('is stored once and in order if its node is just rejoining, and drops it', async () => {
-    const node = new Node(version);
-    node.voidedCount = version === 7 ? 3 : 1;
+    const node = new Node();
+    node.voidedCount = 1;
     await node.post(textOf(3));
     expect(node.parts).toBe('0,1,2');
   });
@@ -163,7 +161,7 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   it('is not submitted again after its sender was told that it may be lost', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] });
     onTestFinished(() => void vi.useRealTimers());
-    const node = new Node(version);
+    const node = new Node();
     node.voidedCount = 1;
     node.onSubmit = () => queueMicrotask(() => vi.advanceTimersByTime(60_000));
 
@@ -173,7 +171,7 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   });
 
   it('counts as a request for each part if the chat refuses it, because the log has them all', async () => {
-    const node = new Node(version);
+    const node = new Node();
     await node.post(textOf(5));
     node.outcomes = [['refused']];
     await expect(node.post(textOf(5))).rejects.toThrow('could not reach the others');
@@ -187,7 +185,7 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   });
 
   it("does not use up the creator's limits by retries that are in doubt", async () => {
-    const node = new Node(version);
+    const node = new Node();
     node.outcomes = Array.from({ length: 200 }, () => ['in-doubt']);
     for (let attempt = 0; attempt < 10; attempt += 1)
       await expect(node.post(textOf(20))).rejects.toThrow(/^It is not known whether this was posted/);
@@ -195,64 +193,13 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
   });
 });
 
-describe('under version 7', () => {
-  it('a post that fails halfway says what was posted, and only that is charged', async () => {
-    const node = new Node(7);
-    node.outcomes = [null, null, ['done', refused('nobody-writes', '#hall')]];
-    await expect(node.post(textOf(3))).rejects.toThrow(
-      "Only 2 of this post's 3 parts were posted: the room is archived.",
-    );
-    expect(node.takeCreatorPosts()).toBe(240 - 2);
-  });
-
-  it('a post whose end is in doubt says so', async () => {
-    const node = new Node(7);
-    node.outcomes = [null, ['in-doubt']];
-    await expect(node.post(textOf(2))).rejects.toThrow("At least 1 of this post's 2 parts was posted");
-  });
-
-  it('a part that a full queue refuses is submitted again, before the later ones', async () => {
-    const node = new Node(7);
-    node.outcomes = [null, ['refused']];
-    await node.post(textOf(3));
-    expect(node.parts).toBe('0,1,2');
-  });
-
-  it('no later part is posted if the files are refused', async () => {
-    const node = new Node(7);
-    const upload = {
-      id: 'f',
-      name: 'log',
-      type: '',
-      bytes: 1,
-      checksum: '',
-      width: null,
-      height: null,
-      account: node.sender.bot.index,
-    };
-    await expect(node.post(textOf(2), { files: [upload] })).rejects.toThrow(/^Nothing was posted/);
-    expect(node.parts).toBe('');
-  });
-
-  it('a pending ID is ignored, and an edit fails for good', async () => {
-    const node = new Node(7);
-    const { id } = await node.post('1', { pendingId: 'p' });
-    await node.post('2', { pendingId: 'p' });
-    expect(node.parts).toBe('1,2');
-    await expect(node.edit({ id, text: '3' })).rejects.toMatchObject({
-      isTemporary: false,
-      message: expect.stringContaining('conclave upgrade'),
-    });
-  });
-});
-
-describe('under version 8', () => {
+describe('a repeat or an edit', () => {
   it('a repeat at another node gets the first answer, and is not charged', async () => {
-    const node = new Node(8);
+    const node = new Node();
     const thread = { id: (await node.post('9')).id, isBroadcast: false };
     const first = await node.post(textOf(2), { pendingId: 'p', thread });
 
-    const other = new Node(8, node.chat);
+    const other = new Node(node.chat);
     expect(await other.post(textOf(2), { pendingId: 'p' })).toEqual(first);
     expect(other.takeCreatorPosts()).toBe(240);
 
@@ -265,7 +212,7 @@ describe('under version 8', () => {
   });
 
   it('an edit is split and charged like a post, and its answer has no text', async () => {
-    const node = new Node(8);
+    const node = new Node();
     const { id, room, wallTimeMs } = await node.post('9');
     const edited = await node.edit({ id, seconds: Math.floor(wallTimeMs / 1_000), text: textOf(2) });
     expect(edited).toEqual({ id, room, wallTimeMs, parent: 0, editedMs: expect.any(Number) });
@@ -274,7 +221,7 @@ describe('under version 8', () => {
   });
 
   it("an edit has one refusal for a foreign ts, a user's message, no message, and a deletion that overtakes it", async () => {
-    const node = new Node(8);
+    const node = new Node();
     const { id } = await node.post('9');
     const [foreign] = node.chat.say('bob', '#hall');
     node.outcomes = [['done', refused('no-message', `${id}`)]];
@@ -292,7 +239,7 @@ describe('under version 8', () => {
 });
 
 it('an edit adds no link to a file that the post already shows', async () => {
-  const node = new Node(8);
+  const node = new Node();
   const file = { id: 'f'.repeat(32), name: 'log', type: 'text/plain', bytes: 10, checksum: '' };
   const path = `/files/${file.id}/log`;
   const withFile = node.chat.asNode({

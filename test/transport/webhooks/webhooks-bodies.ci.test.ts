@@ -30,7 +30,8 @@ async function post(body: string | Buffer | object, type = FORM, account = 'ann'
       wallTimeMs: Date.now,
       nodeCommands: {
         submit: (command, done) => {
-          if (command.kind === 'post') texts.push(command.text);
+          if (command.kind === 'post')
+            texts.push(command.text, ...(command.moreTexts ?? []).map(({ text }) => text));
           done('done');
         },
       },

@@ -16,25 +16,26 @@ const SETTINGS = {
 const SETUP = { kind: 'login', login: 'on', ...SETTINGS } as const;
 
 /** ann and eve have signed in through the provider. Only ann has an address. */
-function startNode(rules: number, newestRules = rules) {
-  const node = operatedChat(rules, newestRules);
+function startNode() {
+  const node = operatedChat();
   node.operate(SETUP);
   for (const [name, mail] of Object.entries({ ann: 'ann@example.com', eve: '' }))
     node.chat.do(node.chat.connect(), { kind: 'vouch', company: name, name, mail, displayName: '' });
 
   const post = async (url: string, body = {}): Promise<string> =>
     (await node.request('POST', url, body)).message;
-  return { ...node, post, people: node.chat.machine.people()! };
+  return { ...node, post, people: node.chat.machine.people() };
 }
 
 describe('the reply to sso setup', () => {
   it('says who is admitted, and names each replaced value except the secret', async () => {
-    const { post } = startNode(8);
-    expect(await post('/login', SETTINGS)).toMatch(/\nAdmitted: only users with the claim groups=staff.$/);
+    const { post } = startNode();
+    expect(await post('/login', SETTINGS)).toMatch(/\nAdmitted: only users with the claim groups=staff.\n/);
 
     const message = await post('/login', { issuer: SETTINGS.issuer, client: 'chat', name: 'Acme' });
     expect(message.split('\n').slice(2)).toEqual([
       expect.stringContaining('Admitted: EVERYONE'),
+      expect.stringContaining('The signature check of ID tokens is on'),
       'Replaced --only: it was groups=staff, and is now not set.',
       'Replaced --mail: it was trusted, and is now verified.',
       'Replaced --days: it was 5, and is now 30.',
@@ -43,14 +44,8 @@ describe('the reply to sso setup', () => {
     expect(message).not.toContain('hush');
   });
 
-  it('warns of a new issuer under version 8, and advises no unlinking', async () => {
-    const message = await startNode(8).post('/login', { ...SETTINGS, issuer: 'https://new.example' });
-    expect(message).toMatch(/2 accounts are linked.*\n.*even if they are banned/);
-    expect(message).not.toContain('unlink');
-  });
-
   it('lists the steps of a move to a new issuer', async () => {
-    const { post } = startNode(9);
+    const { post } = startNode();
     await post('/people/eve/ban');
 
     const message = await post('/login', { ...SETTINGS, issuer: 'https://new.example' });
@@ -63,8 +58,8 @@ describe('the reply to sso setup', () => {
 
 describe('expired accounts', () => {
   /** Ann and the banned eve last signed in 40 days ago, the administrator lee 10, and kim now. */
-  function withExpired(rules = 9) {
-    const node = startNode(rules);
+  function withExpired() {
+    const node = startNode();
     const signIn = (name: string, daysLater: number): void => {
       node.chat.advanceTime(daysLater * DAY_MS);
       node.chat.do(node.chat.connect(), { kind: 'vouch', company: name, name, mail: '', displayName: '' });
@@ -88,7 +83,7 @@ describe('expired accounts', () => {
     ['a new name', { ...SETTINGS, name: 'Other' }, []],
     ['sso on', { issuer: 'on' }, []],
   ])('are named as far as %s reopens them', async (_, body, names) => {
-    for (const rules of [8, 9]) expect(toBan(await withExpired(rules).post('/login', body))).toEqual(names);
+    expect(toBan(await withExpired().post('/login', body))).toEqual(names);
   });
 
   it('are named when all addresses become trusted, and again during a move', async () => {
@@ -125,13 +120,13 @@ describe('expired accounts', () => {
   });
 
   it('include those that have expired while the chat was idle', async () => {
-    const { submit, request } = startNode(9);
+    const { submit, request } = startNode();
     submit({ kind: 'clock', wallTimeMs: Date.now() - 6 * DAY_MS });
     expect((await request('GET', '/login/expired')).count).toBe(2);
   });
 
   it('are counted beyond the first 100', async () => {
-    const { chat, post } = startNode(9);
+    const { chat, post } = startNode();
     for (const name of Array.from({ length: 100 }, (_, n) => `u${n}x`))
       chat.do(chat.connect(), { kind: 'vouch', company: name, name, mail: '', displayName: '' });
     chat.advanceTime(5 * DAY_MS);
@@ -143,54 +138,35 @@ describe('expired accounts', () => {
 });
 
 describe('POST /login/secret', () => {
-  it.each([8, 9])(
-    'changes only the secret under version %i, also while the service is off',
-    async (rules) => {
-      const { post, people } = startNode(rules);
-      const before = people.provider;
-      expect(await post('/login/secret', { secret: '' })).toContain('must not be empty');
-      expect(await post('/login/secret', { secret: 'second' })).toContain('Renewed');
-      expect(people.provider).toEqual({ ...before, secret: 'second' });
+  it('changes only the secret, also while the service is off', async () => {
+    const { post, people } = startNode();
+    const [before, stored] = [people.provider, people.access.storedProvider];
+    expect(await post('/login/secret', { secret: '' })).toContain('must not be empty');
+    expect(await post('/login/secret', { secret: 'second' })).toContain('Renewed');
+    expect(people.provider).toEqual({ ...before, secret: 'second' });
 
-      await post('/login', { issuer: 'off' });
-      await post('/login/secret', { secret: 'third' });
-      expect([people.provider, people.access.storedProvider]).toEqual([null, { ...before, secret: 'third' }]);
-    },
-  );
-
-  it.each([8, 9])('is refused before the first setup under version %i', async (rules) => {
-    expect((await operatedChat(rules).request('POST', '/login/secret', { secret: 'new' })).code).toBe(
-      'refused',
-    );
+    await post('/login', { issuer: 'off' });
+    await post('/login/secret', { secret: 'third' });
+    expect([people.provider, people.access.storedProvider]).toEqual([null, { ...stored, secret: 'third' }]);
   });
 
-  it('keeps a setup that the node had not applied yet, and reports a simultaneous one', async () => {
-    const { post, people, overtaking } = startNode(8);
-    overtaking.set('revoke', { ...SETUP, only: 'groups=board' });
-    expect(await post('/login/secret', { secret: 'new' })).toContain('Renewed');
-    expect(people.provider).toMatchObject({ only: 'groups=board', secret: 'new' });
-
-    overtaking.set('login', SETUP);
-    expect(await post('/login/secret', { secret: 'new' })).toContain('at the same moment');
+  it('is refused before the first setup', async () => {
+    expect((await operatedChat().request('POST', '/login/secret', { secret: 'new' })).code).toBe('refused');
   });
 });
 
 describe('the reply to a password reset', () => {
-  it('names the other ways in, and offers --revoke-all only once the rules have it', async () => {
-    const { post, chat } = startNode(8, 9);
+  it('names the other ways in, and offers --revoke-all', async () => {
+    const { post } = startNode();
     const message = await post('/people/ann/password');
     expect(message).toContain('the email address ann@example.com, and its link to single sign-on');
-    expect(message).not.toContain('--revoke-all');
-    expect(await post('/people/ann/password', { revokeAll: true })).toContain('conclave upgrade');
-
-    chat.machine.behaviourChanged(9);
-    expect(await post('/people/ann/password')).toContain('reset-password ann --revoke-all');
+    expect(message).toContain('reset-password ann --revoke-all');
     expect(await post('/people/ann/password', { revokeAll: true })).toMatch(/\nNothing else opens .*$/);
   });
 });
 
 it('a list skips an address that --to has emailed, and a ban names the shared code that it ends', async () => {
-  const { post } = startNode(9);
+  const { post } = startNode();
   await post('/mail', { server: 'smtp://mail.example', from: 'chat@example.com' });
   await post('/invitations', { to: 'Eve@example.com, bob@example.com' });
   expect(await post('/invitations/each', { to: 'eve@example.com' })).toContain('not invited again');
@@ -200,14 +176,14 @@ it('a list skips an address that --to has emailed, and a ban names the shared co
 });
 
 it('a ban names the open invitation with which the user signed up', async () => {
-  const { post, operate, chat } = startNode(9);
+  const { post, operate, chat } = startNode();
   operate({ kind: 'invite', key: 'code', uses: 5, forMs: 60_000, note: '' });
   chat.do(chat.connect(), { kind: 'register', invitation: 'code', name: 'zoe', passwordHash: 'x' });
   expect(await post('/people/zoe/ban')).toMatch(/invitations delete 1$/);
 });
 
 it('the reply to push services names those that it drops', async () => {
-  const { post } = startNode(8);
+  const { post } = startNode();
   expect(await post('/push/services', { services: 'a.example:443 b.example:443' })).not.toContain('Dropped');
   expect(await post('/push/services', { services: 'B.example:443' })).toContain('list: a.example:443.');
 });

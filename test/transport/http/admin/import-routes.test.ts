@@ -6,7 +6,6 @@
 
 import { fastify } from 'fastify';
 import { expect, it } from 'vitest';
-import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { requestHttp } from '../../../../src/cli/api/query-node.ts';
 import {
   secretReaderKey,
@@ -55,8 +54,7 @@ const BATCH = {
 it('POST /import answers 503 on a node that has not applied its log yet', async () => {
   const app = fastify();
   const source = adminSourceWith();
-  const exportViews = () => new ChatMachine().exportViews();
-  addImportRoutes(app, { ...source.imports, exportViews, isCurrentWithin: async () => false }, source);
+  addImportRoutes(app, { ...source.imports, isCurrentWithin: async () => false }, source);
 
   expect((await app.inject({ method: 'POST', url: '/import', body: BATCH })).statusCode).toBe(503);
   await app.close();
@@ -110,46 +108,40 @@ it('POST /import/people refuses guests while sign-up is open, and names the fix'
 it('POST /import validates a batch in a later event loop turn than it parses it', async () => {
   const app = fastify();
   const events: string[] = [];
-  app.addHook('preHandler', (_request, _reply, done) => {
+  app.addHook('preHandler', (request, _reply, done) => {
     setImmediate(() => events.push('the turn has ended'));
+
+    // Validation is the first step that reads the body.
+    const get = (): readonly never[] => {
+      events.push('validated');
+      return [];
+    };
+    Object.defineProperty(request.body, 'lines', { get });
     done();
   });
   const source = adminSourceWith();
-  // Validation is the first step that reads the state through `exportViews`.
-  const exportViews = (): ReturnType<typeof source.imports.exportViews> => {
-    events.push('validated');
-    return source.imports.exportViews();
-  };
-  addImportRoutes(app, { ...source.imports, exportViews }, source);
+  addImportRoutes(app, source.imports, source);
   await app.inject({ method: 'POST', url: '/import', body: BATCH });
   await app.close();
   expect(events.slice(0, 2)).toEqual(['the turn has ended', 'validated']);
 });
 
-// Each row is the cluster's version, the path, the body and the status. 409 means that the body needs a newer
-// version, 400 that it is invalid, and 503 that it was submitted.
+// The status 400 means that the body is invalid, and 503 that it was submitted.
 it.each([
-  [5, '/import', BATCH, 503],
-  [5, '/import', { ...BATCH, isLate: true }, 409],
-  [5, '/import', { ...BATCH, displayName: 'Büro' }, 409],
-  [5, '/import', { ...BATCH, comments: [0] }, 409],
-  [5, '/import/revoke', { origin: 'slack C1', members: [], closes: true, archives: false }, 409],
-  [6, '/import', { ...BATCH, displayName: 'Büro', isLate: true, comments: [0] }, 503],
-  [6, '/import', { ...BATCH, displayName: 'ann-ben~17' }, 400],
-  [7, '/import', { ...BATCH, oldName: 'ops' }, 409],
-  [8, '/import', { ...BATCH, oldName: 'ops' }, 503],
-  [8, '/import', { ...BATCH, oldName: 'x'.repeat(161) }, 400],
-  [11, '/import/people', { from: 'slack', people: [] }, 503],
-  [11, '/import/people', { from: 'slack', people: [], asGuests: true }, 409],
-])('submits only imports that cluster version %i supports: %s %j', async (version, path, body, status) => {
+  ['/import', BATCH, 503],
+  ['/import', { ...BATCH, displayName: 'Büro', isLate: true, comments: [0] }, 503],
+  ['/import', { ...BATCH, displayName: 'ann-ben~17' }, 400],
+  ['/import', { ...BATCH, oldName: 'ops' }, 503],
+  ['/import', { ...BATCH, oldName: 'x'.repeat(161) }, 400],
+  ['/import/revoke', { origin: 'slack C1', members: [], closes: true, archives: false }, 503],
+  ['/import/people', { from: 'slack', people: [] }, 503],
+  ['/import/people', { from: 'slack', people: [], asGuests: true }, 503],
+])('submits only valid imports: %s %j', async (path, body, status) => {
   const secret = newSecret();
-  const machine = new ChatMachine();
-  machine.behaviourChanged(version);
-  const { imports } = adminSourceWith();
   const server = await startHttpServer({
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
-    admin: adminSourceWith({ imports: { ...imports, exportViews: () => machine.exportViews() } }),
+    admin: adminSourceWith(),
     findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
     maxConnections: 8,
   });

@@ -10,7 +10,7 @@ import { Chat, n1 } from '../../../chat/harness.ts';
  * the addresses that were emailed (`sent`), and the number of `uses` of each invitation that now exists.
  */
 async function invite(to: string, queueSpace = Infinity) {
-  const chat = new Chat({}, { version: 7 });
+  const chat = new Chat();
   const sent: string[] = [];
   const app = Fastify({ bodyLimit: 16 * 1_024 });
   addPeopleRoutes(
@@ -33,7 +33,7 @@ async function invite(to: string, queueSpace = Infinity) {
 
   const reply = await app.inject({ method: 'POST', url: '/invitations', payload: { to } });
   const { code, message } = reply.json();
-  return { code, message, sent, uses: chat.machine.people()?.invitations.map(({ uses }) => uses) };
+  return { code, message, sent, uses: chat.machine.people().invitations.map(({ uses }) => uses) };
 }
 
 /** In the lists below, `ann@` is short for `ann@example.com`. */

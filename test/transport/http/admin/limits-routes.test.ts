@@ -11,15 +11,16 @@ import {
 import { buildHttpApp } from '../../../../src/transport/http/http-server.ts';
 import type { StatusSource } from '../../../../src/status/node-status.ts';
 import type { AdminSource } from '../../../../src/transport/http/admin/admin-source.ts';
+import { shownChatLimits } from '../../../../src/chat/commands/administration/limits.ts';
 import { refused } from '../../../../src/chat/state/result.ts';
-import { Chat, LIMITS } from '../../../chat/harness.ts';
-import { adminSourceWith } from './stub-admin-source.ts';
+import { LIMITS } from '../../../chat/harness.ts';
+import { EMPTY_CHAT, adminSourceWith } from './stub-admin-source.ts';
 
 /**
- * Builds the HTTP app of a node that accepts every change of limits. With `null`, the cluster's version
- * predates conversations. `overrides` replaces parts of the admin source.
+ * Builds the HTTP app of a node that accepts every change of limits. `overrides` replaces parts of the admin
+ * source.
  */
-function buildApp(limits: ConversationLimits | null, overrides: Partial<AdminSource> = {}) {
+function buildApp(limits: ConversationLimits, overrides: Partial<AdminSource> = {}) {
   let current = limits;
   let files = { file: 25 * 2 ** 20, inAll: 2 ** 30, ofSender: 2 ** 30 };
   const admin = adminSourceWith({
@@ -28,10 +29,15 @@ function buildApp(limits: ConversationLimits | null, overrides: Partial<AdminSou
       current = requested;
       done('done');
     },
-    fileLimits: () => (current === null ? null : files),
+    fileLimits: () => files,
     limitFiles: (requested, done) => {
       files = requested;
       done('done');
+    },
+    // The audit log accepts every entry.
+    people: {
+      ...adminSourceWith().people,
+      operate: (_operator, _command, done) => done('done', { kind: 'ordered', subject: '', count: 0 }),
     },
     ...overrides,
   });
@@ -55,16 +61,11 @@ it('/limits shows and changes conversation limits by name, and rejects invalid o
     fileMB: 25,
     filesMB: 1_024,
     filesOfSenderMB: 1_024,
+    ...shownChatLimits(LIMITS),
+    whenFull: 'delete-oldest',
   });
   expect(await postLimits(app, { historyDays: 0 })).toEqual([400, expect.stringContaining('historyDays')]);
   expect(await postLimits(app, { days: 30 })).toEqual([400, expect.stringContaining('days')]);
-});
-
-it('/limits answers 409 before the cluster is upgraded', async () => {
-  expect(await postLimits(buildApp(null), { historyDays: 30 })).toEqual([
-    409,
-    expect.stringContaining('conclave upgrade'),
-  ]);
 });
 
 it('/limits shows and changes file limits in megabytes', async () => {
@@ -158,15 +159,6 @@ describe('/limits for chat-wide limits', () => {
       'Nothing was done: accounts cannot be less than 12, which is in use.',
     ]);
   });
-
-  it('answers 409 with the reason before cluster version 5', async () => {
-    const app = buildApp(DEFAULT_CONVERSATION_LIMITS, { chatLimits: () => null });
-    const [status, message] = await postLimits(app, { storedMessages: 7 });
-    expect(status).toBe(409);
-    expect(message).toMatch(
-      /^Nothing was done: storedMessages cannot be changed until the cluster uses version 5/,
-    );
-  });
 });
 
 it('a dry run counts the deletions of each limit, yields to other work, and changes nothing', async () => {
@@ -192,14 +184,6 @@ it('a dry run counts the deletions of each limit, yields to other work, and chan
 });
 
 describe('/limits for whenFull', () => {
-  it('answers 409 before cluster version 9', async () => {
-    const app = buildApp(DEFAULT_CONVERSATION_LIMITS);
-    expect(await postLimits(app, { whenFull: 'refuse' })).toEqual([
-      409,
-      expect.stringContaining('version 9'),
-    ]);
-  });
-
   it.each([
     ['refuse', ['refuse', 'files']],
     ['delete-oldest', ['files', 'delete-oldest']],
@@ -239,8 +223,8 @@ describe('/limits and the audit log', () => {
     const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
       limitFiles: (_limits, done) => done(secondChange),
       people: {
-        views: () => new Chat().machine.people(),
-        conversations: () => null,
+        views: () => EMPTY_CHAT.people(),
+        conversations: () => EMPTY_CHAT.conversations(),
         wallTimeMs: Date.now,
         operate: (_operator, _command, done) => done(entry),
       },

@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { NO_PASSWORD } from '../../../../src/chat/state/settings-and-hooks.ts';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { watchConsequences } from '../../../../src/transport/http/admin/consequences.ts';
 import { n1 } from '../../../chat/harness.ts';
 import { SEED, codeAt } from '../../../support/authenticator.ts';
@@ -81,10 +80,10 @@ describe('the reply to reset-password', () => {
     // This bypasses the route, whose password hash is slow.
     const { chat, operate } = startNode();
     const command = { kind: 'reset', name: 'ann', passwordHash: 'other', forMs: 1_000, ...flags } as const;
-    const consequences = watchConsequences(command, chat.machine.people()!);
+    const consequences = watchConsequences(command, chat.machine.people());
     operate(command);
 
-    expect((await consequences(chat.machine.people()!)).join('\n')).toMatch(reply);
+    expect((await consequences(chat.machine.people())).join('\n')).toMatch(reply);
   });
 });
 
@@ -168,21 +167,6 @@ describe('GET /login/unlinked', () => {
       count: 2,
       names: ['ann', 'ben'],
       mustLink: true,
-    });
-  });
-});
-
-describe('a cluster before version 11', () => {
-  it.each([
-    ['/settings', { secondFactor: 'administrators' }],
-    ['/settings', { loginDays: 30 }],
-    ['/login/required', { required: 'all' }],
-    ['/people/ann/password', { removeFactor: true }],
-  ])('refuses %s %j, and advises an upgrade', async (url, body) => {
-    const { request } = operatedChat(VERSION_WITH.secondFactors - 1, VERSION_WITH.secondFactors);
-    expect(await request('POST', url, body)).toMatchObject({
-      code: 'refused',
-      message: expect.stringContaining('conclave upgrade'),
     });
   });
 });

@@ -19,8 +19,6 @@ export function operatedChat(rules = NEXT, newestRules = rules) {
   const submit = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
   const operate = (command: OperatorCommand) => submit({ kind: 'operate', operator: 'root', command });
 
-  /** Another operator's commands. Each enters the log just before the routes' next command of that kind. */
-  const overtaking = new Map<OperatorCommand['kind'], OperatorCommand>();
   const app = Fastify();
   const source = adminSourceWith({
     sharedSettings: () => ({ stored: {}, nodes: [] }),
@@ -29,11 +27,7 @@ export function operatedChat(rules = NEXT, newestRules = rules) {
       views: () => chat.machine.people(),
       conversations: () => chat.machine.conversations(),
       wallTimeMs: Date.now,
-      operate(_operator, command, done) {
-        const other = overtaking.get(command.kind);
-        if (other !== undefined) operate(other);
-        done('done', operate(command));
-      },
+      operate: (_operator, command, done) => done('done', operate(command)),
     },
   });
   addPeopleRoutes(app, source.people, source);
@@ -42,5 +36,5 @@ export function operatedChat(rules = NEXT, newestRules = rules) {
   /** Returns the body of the reply. */
   const request = async (method: 'GET' | 'POST' | 'DELETE', url: string, payload?: object) =>
     (await app.inject({ method, url, ...(payload !== undefined && { payload }) })).json();
-  return { chat, submit, operate, overtaking, request };
+  return { chat, submit, operate, request };
 }

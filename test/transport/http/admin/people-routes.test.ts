@@ -8,12 +8,9 @@ import { describe, expect, it } from 'vitest';
 import { n1, send, type TestConnection } from '../../../chat/harness.ts';
 import { operatedChat } from './operated-chat.ts';
 
-/**
- * A node in a cluster that uses version `rules`, with the accounts ann and eve. Its release supports up to
- * version `newestRules`. `request` returns the body of the reply.
- */
-function startNode(rules: number, newestRules = rules) {
-  const { chat, operate, request } = operatedChat(rules, newestRules);
+/** A node with the accounts ann and eve. `request` returns the body of the reply. */
+function startNode() {
+  const { chat, operate, request } = operatedChat();
   const createRoom = (owner: TestConnection, room: string, ...members: readonly TestConnection[]): void => {
     chat.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
     for (const member of members) chat.do(member, { kind: 'join', room });
@@ -23,8 +20,8 @@ function startNode(rules: number, newestRules = rules) {
 }
 
 describe('GET /rooms', () => {
-  it('lists open and private rooms under version 6, and whether their owners are active', async () => {
-    const { chat, request, createRoom, ann, eve } = startNode(6);
+  it('lists open and private rooms, and whether their owners are active', async () => {
+    const { chat, request, createRoom, ann, eve } = startNode();
     createRoom(eve, '#sales', ann);
     chat.do(ann, { kind: 'found', room: '#board', entry: 'invited', shows: 'all' });
     await request('POST', '/people/eve/ban');
@@ -39,7 +36,7 @@ describe('GET /rooms', () => {
   });
 
   it('omits direct messages, group conversations and rooms that have ended', async () => {
-    const { chat, request, createRoom, ann } = startNode(6);
+    const { chat, request, createRoom, ann } = startNode();
     chat.createUser('bob');
     chat.do(ann, send('eve', 'hello'));
     chat.do(ann, { kind: 'talk', names: ['eve', 'bob'] });
@@ -47,12 +44,12 @@ describe('GET /rooms', () => {
     chat.do(ann, { kind: 'leave', room: '#gone' });
 
     // All three conversations were created.
-    expect(chat.machine.people()?.lastConversationIndex).toBe(3);
+    expect(chat.machine.people().lastConversationIndex).toBe(3);
     expect(await request('GET', '/rooms')).toEqual({ rooms: [], next: null });
   });
 
   it('is paged, and refuses a page that is too large', async () => {
-    const { request, createRoom, ann } = startNode(6);
+    const { request, createRoom, ann } = startNode();
     for (const room of ['#a', '#b', '#c']) createRoom(ann, room);
 
     const first = await request('GET', '/rooms?max=2');
@@ -67,13 +64,8 @@ describe('GET /rooms', () => {
 });
 
 describe('the reply to a ban', () => {
-  // Each row has the cluster's version, the newest version that the release supports, and the advice.
-  it.each([
-    [6, 6, 'Deleting the account passes them to other members.'],
-    [6, 7, 'Deleting the account passes them to other members.'],
-    [7, 7, 'To choose a new owner: npx --no conclave rooms owner ROOM NAME'],
-  ])('names the rooms of the user under version %i, in a release with %i', async (rules, newest, remedy) => {
-    const { request, createRoom, ann, eve } = startNode(rules, newest);
+  it('names the rooms of the user', async () => {
+    const { request, createRoom, ann, eve } = startNode();
     createRoom(eve, '#sales', ann);
     createRoom(eve, '#ads');
     createRoom(ann, '#other', eve);
@@ -83,19 +75,19 @@ describe('the reply to a ban', () => {
       'eve still owns these rooms:',
       '  #ads',
       '  #sales',
-      remedy,
+      'To choose a new owner: npx --no conclave rooms owner ROOM NAME',
     ]);
   });
 
   it('is one line for a user without rooms', async () => {
-    const { request } = startNode(7);
+    const { request } = startNode();
     expect((await request('POST', '/people/eve/ban')).message).toBe(
       "Banned eve, and logged out all of the account's devices.",
     );
   });
 
   it('names at most 20 rooms', async () => {
-    const { request, createRoom, eve } = startNode(6);
+    const { request, createRoom, eve } = startNode();
     // 22 rooms, whose numbers all have two digits, so that they sort in this order.
     for (let n = 10; n < 32; n += 1) createRoom(eve, `#room${n}`);
 
@@ -106,7 +98,7 @@ describe('the reply to a ban', () => {
 
 describe('the reply to a deletion', () => {
   it('names the new owner of each room, and the rooms that have ended', async () => {
-    const { request, createRoom, ann, eve } = startNode(6);
+    const { request, createRoom, ann, eve } = startNode();
     createRoom(eve, '#sales', ann);
     createRoom(eve, '#ads');
 
@@ -119,7 +111,7 @@ describe('the reply to a deletion', () => {
   });
 
   it('prints how to restore an open room that is kept, and reports a private one as deleted', async () => {
-    const { chat, request, createRoom, eve } = startNode(10);
+    const { chat, request, createRoom, eve } = startNode();
     chat.do({ node: n1, number: 0 }, { kind: 'when-full', mode: 'refuse' });
     createRoom(eve, '#handbook');
     chat.do(eve, { kind: 'found', room: '#diary', entry: 'invited', shows: 'all' });
@@ -132,7 +124,7 @@ describe('the reply to a deletion', () => {
   });
 
   it('warns if a room has passed to a deactivated member', async () => {
-    const { request, createRoom, ann, eve } = startNode(7);
+    const { request, createRoom, ann, eve } = startNode();
     createRoom(eve, '#sales', ann);
     await request('POST', '/people/ann/ban');
 
@@ -142,7 +134,7 @@ describe('the reply to a deletion', () => {
   });
 
   it('names no owner for a room that the account leaves in a later step', async () => {
-    const { request, createRoom, ann, eve } = startNode(6);
+    const { request, createRoom, ann, eve } = startNode();
     // One step leaves 100 rooms.
     for (let n = 0; n < 100; n += 1) {
       const [owner, member] = n % 2 === 0 ? [ann, eve] : [eve, ann];
@@ -162,7 +154,7 @@ describe('the reply to a deletion', () => {
 
 describe('the reply to turning single sign-on on again', () => {
   it('has the stored name of the provider', async () => {
-    const { request } = startNode(7);
+    const { request } = startNode();
     await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat', name: 'Acme' });
     await request('POST', '/login', { issuer: 'off' });
     expect((await request('POST', '/login', { issuer: 'on' })).message).toContain('sign in with Acme now.');
@@ -171,7 +163,7 @@ describe('the reply to turning single sign-on on again', () => {
 
 describe('GET /people/:name', () => {
   it('has the date of the last single sign-on, or null without one', async () => {
-    const { chat, request, ann } = startNode(8);
+    const { chat, request, ann } = startNode();
     const date = '2026-03-04';
     await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.parse(date) });
@@ -186,7 +178,7 @@ describe('GET /people/:name', () => {
 
 describe('GET /login/unlinked', () => {
   async function startNodeWithSso() {
-    const node = startNode(7);
+    const node = startNode();
     await node.request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
     return node;
   }
@@ -209,7 +201,7 @@ describe('GET /login/unlinked', () => {
   it('lists a user who has marked the own account as a bot', async () => {
     const { chat, request, eve } = await startNodeWithSso();
     chat.do(eve, { kind: 'profile', part: 'bot', words: 'yes' });
-    expect(chat.machine.people()?.byName('eve')?.isBot).toBe(true);
+    expect(chat.machine.people().byName('eve')?.isBot).toBe(true);
 
     await request('POST', '/login/required', { required: 'on' });
     expect(await request('GET', '/login/unlinked')).toEqual({ count: 2, names: ['ann', 'eve'] });
@@ -234,6 +226,6 @@ describe('POST /mail', () => {
     [{ password: '' }, 'done'],
   ])('needs a password for a user, so %j is %s', async (login, code) => {
     const body = { server: 'smtp://mail.example', from: 'chat@example.com', ...login };
-    expect(await startNode(10).request('POST', '/mail', body)).toMatchObject({ code });
+    expect(await startNode().request('POST', '/mail', body)).toMatchObject({ code });
   });
 });

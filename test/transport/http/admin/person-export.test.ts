@@ -23,7 +23,7 @@ function exported(): readonly Readonly<Record<string, unknown>>[] {
   const records: object[] = [];
   for (let after: number | null = 0; after !== null;) {
     const page: ExportPage = withoutYielding(
-      exportPage(machine.people()!.byName('ann')!, machine.conversations()!, [], after),
+      exportPage(machine.people().byName('ann')!, machine.conversations(), [], after),
     );
     records.push(...page.records);
     after = page.next;
@@ -37,7 +37,7 @@ const exportedTexts = (): readonly unknown[] =>
 describe("a user's export", () => {
   it("has their messages and reactions in a room that they left, and nobody else's", () => {
     users.type('ben', '3|#den|hidden');
-    const message = users.chat.machine.conversations()!.last;
+    const message = users.chat.machine.conversations().last;
     users.type('ben', `react|${message}|🎉`);
     users.typeAll('ann', `react|${message}|👍`, `reply|${message}|mine`, 'leave|#den');
 

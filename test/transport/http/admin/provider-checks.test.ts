@@ -2,15 +2,13 @@
 
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { NEWEST } from '../../../../src/chat/version-table.ts';
 import { SsoAndMail } from '../../../../src/node/sso-and-mail.ts';
 import { operatedChat } from './operated-chat.ts';
 
-const VERSION = VERSION_WITH.providerChecks;
 const SETUP = { issuer: 'https://login.example', client: 'chat' };
 
-function startNode(rules = VERSION) {
-  const { chat, request } = operatedChat(rules, VERSION);
+function startNode({ chat, request } = operatedChat()) {
   const node = new SsoAndMail({
     node: 'n1',
     views: chat.machine,
@@ -22,7 +20,6 @@ function startNode(rules = VERSION) {
 
   return {
     post: async (url: string, body: object): Promise<string> => (await request('POST', url, body)).message,
-    upgrade: () => chat.machine.behaviourChanged(VERSION),
     provider: () => node.logins.provider,
     advice: () => node.advice(),
   };
@@ -36,12 +33,12 @@ describe('the signature check', () => {
   });
 
   it.each(['on', 'off'])('is only suggested for an older provider, until it is turned %s', async (check) => {
-    const { post, upgrade, provider, advice } = startNode(VERSION - 1);
-    await post('/login', SETUP);
-    expect(await post('/login/signature', { check })).toContain('upgrade');
-    expect(advice()).toEqual([]);
+    const older = operatedChat(11, NEWEST);
+    const defaults = { secret: '', name: 'Acme', only: '', mail: 'verified', days: 30 } as const;
+    older.operate({ kind: 'login', login: 'on', ...SETUP, ...defaults });
+    older.chat.machine.behaviourChanged(NEWEST);
 
-    upgrade();
+    const { post, provider, advice } = startNode(older);
     await post('/login', SETUP);
     expect(provider()?.signature).toBe(undefined);
     expect(advice()).toEqual([expect.stringContaining('conclave sso signature on')]);

@@ -1,36 +1,42 @@
+import Fastify from 'fastify';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { DEFAULT_CONVERSATION_LIMITS } from '../../../../src/chat/state/conversation.ts';
-import type { StatusSource } from '../../../../src/status/node-status.ts';
-import { buildHttpApp } from '../../../../src/transport/http/http-server.ts';
+import { FLOOR } from '../../../../src/chat/version-table.ts';
+import { addLimitsRoutes } from '../../../../src/transport/http/admin/limits-routes.ts';
+import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
+import { addSettingsRoutes } from '../../../../src/transport/http/admin/settings-routes.ts';
+import { holdRequestsWhileStarting } from '../../../../src/transport/http/admin/starting-node.ts';
+import { Chat } from '../../../chat/harness.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 
-/** Requests the URL of a node that has limits and shared settings as soon as `isReady` holds. */
-function get(url: string, isStarting: () => boolean, isReady = () => false) {
-  const admin = adminSourceWith({
-    isStarting,
-    conversationLimits: () => (isReady() ? DEFAULT_CONVERSATION_LIMITS : null),
-    settings: () => (isReady() ? { shared: {} } : {}),
-  });
-  const app = buildHttpApp({ address: { host: '127.0.0.1', port: 0 }, source: {} as StatusSource, admin });
-  return app.inject({ url, headers: { host: 'localhost' } });
+function startNode(isStarting: () => boolean, { machine } = new Chat()) {
+  const source = adminSourceWith({ isStarting, settings: () => ({ shared: {} }) });
+  const app = Fastify();
+  holdRequestsWhileStarting(app, source);
+  addLimitsRoutes(app, source);
+  addSettingsRoutes(app, source);
+  addPeopleRoutes(app, { ...source.people, views: () => machine.people() }, source);
+  return app;
 }
 
-describe.each(['/limits', '/settings?shared'])('GET %s under old rules', (url) => {
-  it('waits until the node has started', async () => {
-    let polls = 0;
-    const reply = await get(
-      url,
-      () => ++polls < 3,
-      () => polls >= 3,
-    );
-    expect(reply.statusCode).toBe(200);
-  });
+it.each(['/limits', '/settings?shared'])('GET %s waits until the node has started', async (url) => {
+  let polls = 0;
+  const reply = await startNode(() => ++polls < 3).inject({ url });
+  expect(reply.statusCode).toBe(200);
+  expect(polls).toBeGreaterThanOrEqual(3);
+});
+
+describe("an operator command that needs a version above the cluster's", () => {
+  /** No command needs more than the floor, so this one and the version before it stand in for such a pair. */
+  function post(isStarting: () => boolean) {
+    const app = startNode(isStarting, new Chat({}, { version: FLOOR - 1 }));
+    return app.inject({ method: 'POST', url: '/login/signature', payload: { check: 'on' } });
+  }
 
   it('advises no upgrade if the start takes too long', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     onTestFinished(() => void vi.useRealTimers());
 
-    const reply = await get(url, () => {
+    const reply = await post(() => {
       vi.advanceTimersByTime(10_000);
       return true;
     });
@@ -38,6 +44,7 @@ describe.each(['/limits', '/settings?shared'])('GET %s under old rules', (url) =
   });
 
   it('advises an upgrade once the node has started', async () => {
-    expect((await get(url, () => false)).body).toContain('conclave upgrade');
+    const reply = await post(() => false);
+    expect([reply.statusCode, reply.body]).toEqual([409, expect.stringContaining('conclave upgrade')]);
   });
 });

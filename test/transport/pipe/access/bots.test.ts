@@ -62,7 +62,7 @@ describe.each([
   });
 
   it('gets no address from a link that a lagging node accepts, or from an import', () => {
-    const { account } = chat.machine.people()!.byName(name)!;
+    const { account } = chat.machine.people().byName(name)!;
     const mail = 'eve@example.com';
     const imported = { origin: 'slack U1', account, name, mail, displayName: '', passwordHash: '', forMs: 1 };
 
@@ -75,7 +75,7 @@ describe.each([
       service.nodeCommands.submit(command, (_outcome, result) => results.push(`${result?.kind}`));
     chat.base.harness.settle();
 
-    expect([results, chat.machine.people()!.byName(name)!.mail]).toEqual([['refused', 'ordered'], '']);
+    expect([results, chat.machine.people().byName(name)!.mail]).toEqual([['refused', 'ordered'], '']);
   });
 
   it('gets a new app password from a conversion, which revokes the old one', () => {
@@ -87,7 +87,7 @@ describe.each([
   });
 
   it('loses the mark of a bot at a password reset', () => {
-    const marks = () => chat.machine.people()!.byName(name);
+    const marks = () => chat.machine.people().byName(name);
     expect(marks()).toMatchObject({ isBot: true, isAppOnly: true });
 
     chat.operate({ kind: 'reset', name, passwordHash: 'hash of once', forMs: 1e9 });
@@ -95,7 +95,7 @@ describe.each([
   });
 
   it('has one entry in the audit log', () => {
-    expect(chat.machine.people()!.auditLog.at(-1)).toMatchObject({ what: 'add-bot', subject: name });
+    expect(chat.machine.people().auditLog.at(-1)).toMatchObject({ what: 'add-bot', subject: name });
   });
 });
 
@@ -120,9 +120,7 @@ describe('add-bot', () => {
     ]);
   });
 
-  it('refuses the reserved name, and is unreadable under version 11', () => {
+  it('refuses the reserved name', () => {
     expect(addBot('all')).toBe('name-taken');
-    chat = new GuardedChat(11);
-    expect(addBot('echo')).toBe('unreadable');
   });
 });

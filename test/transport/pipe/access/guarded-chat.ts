@@ -1,6 +1,6 @@
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { refusalIn } from '../../../../src/chat/text/refusals.ts';
-import { RULES, type Rules } from '../../../../src/chat/versions.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
 import type { PipeContext } from '../../../../src/transport/pipe/pipe-context.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { SEED, STEP_MS, codeAt } from '../../../support/authenticator.ts';
@@ -76,7 +76,6 @@ export class GuardedChat {
   clockErrorMs = 0;
   isDateSettled = true;
   readonly #chat: AdministeredChat;
-  readonly #rules: Rules[];
   #passedMs = 0;
   #clients = 0;
 
@@ -101,9 +100,9 @@ export class GuardedChat {
             ...(code === 'reused' && { isSessionReused: true as const }),
           };
 
-    this.#rules = NEXT_RULES.slice(0, version);
+    const rules = NEXT_RULES.slice(0, version);
     const services = { clock, sso: { verifyLoginTicket }, ...extras };
-    this.#chat = new AdministeredChat(['ann'], this.#rules, ({ kind }) => this.events.push(kind), services);
+    this.#chat = new AdministeredChat(['ann'], rules, ({ kind }) => this.events.push(kind), services);
     this.#chat.turnOnEmail();
     this.#chat.turnOnSso();
     this.operate({ kind: 'push', push: 'on', contact: 'mailto:root@example.com' });
@@ -126,12 +125,6 @@ export class GuardedChat {
   operate(command: OperatorCommand): void {
     const outcome = this.#chat.operate(command);
     if (outcome !== 'ordered') throw new Error(`${command.kind}: ${outcome}`);
-  }
-
-  /** Switches to the next release's version of the rules. */
-  upgrade(): void {
-    this.#rules.push(...NEXT_RULES.slice(this.#rules.length));
-    this.machine.behaviourChanged(NEXT_RULES.length);
   }
 
   set(name: string, value: string | number): void {
@@ -203,12 +196,12 @@ export class GuardedChat {
   }
 
   opensFiles({ clientId }: Caller): boolean {
-    return this.machine.files()!.loggedInClients(1).includes(clientKeyOf(clientId));
+    return this.machine.files().loggedInClients(1).includes(clientKeyOf(clientId));
   }
 
   pushesTo(browser: string): boolean {
     return this.machine
-      .integrations()!
+      .integrations()
       .subscriptions(1 as never)
       .some(({ address }) => address.endsWith(`/${browser}`));
   }

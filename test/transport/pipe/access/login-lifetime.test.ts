@@ -1,15 +1,14 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
-import { NEWEST } from '../../../../src/chat/version-table.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { ANN, GuardedChat, LOGIN_CODE, pushLine, type Caller } from './guarded-chat.ts';
 
 let chat: GuardedChat;
 let phone: Caller;
 
-function start(version: number): void {
-  chat = new GuardedChat(version);
-  // From version 12 on, a sign-in in the same millisecond as another gets a later time.
+function start(): void {
+  chat = new GuardedChat();
+  // A sign-in in the same millisecond as another gets a later time.
   chat.wait(MINUTE_MS);
   phone = chat.caller().must(ANN, pushLine('phone'));
 }
@@ -18,8 +17,8 @@ const ENTER = `enter|ann123|${LOGIN_CODE}`;
 const endOf = (caller: Caller) =>
   Date.parse(/ends=([^;|]+)/.exec(caller.must('people|@ann').reply)?.[1] ?? '');
 
-describe.each([11, NEWEST])('loginDays under version %i', (version) => {
-  beforeEach(() => start(version));
+describe('loginDays', () => {
+  beforeEach(start);
 
   it('counts an existing login from when it is switched on, and not from a later change', () => {
     chat.waitWithUpkeep(100 * DAY_MS);
@@ -90,8 +89,8 @@ describe.each([11, NEWEST])('loginDays under version %i', (version) => {
   });
 });
 
-describe.each([11, NEWEST])('creating an app password under version %i', (version) => {
-  beforeEach(() => start(version));
+describe('creating an app password', () => {
+  beforeEach(start);
 
   const APP = `app|bot|${APP_PASSWORD}`;
 
@@ -128,7 +127,7 @@ describe.each([11, NEWEST])('creating an app password under version %i', (versio
 });
 
 describe("a single sign-on that reuses the provider's session", () => {
-  beforeEach(() => start(NEWEST));
+  beforeEach(start);
 
   const CHANGES = [`app|bot|${APP_PASSWORD}`, 'mail|ann@example.org'];
   const changesAfter = (signOn: string): readonly string[] => {
@@ -153,12 +152,6 @@ describe("a single sign-on that reuses the provider's session", () => {
   });
 
   it('restricts nothing without loginDays or a factor', () => {
-    expect(changesAfter('vouch|ann|reused')).toEqual(['ok', 'ok']);
-  });
-
-  it('is accepted as before under version 11', () => {
-    chat = new GuardedChat(11);
-    chat.set('loginDays', 30);
     expect(changesAfter('vouch|ann|reused')).toEqual(['ok', 'ok']);
   });
 });

@@ -20,8 +20,8 @@ const situations = new Situations<string>('an hour', 'otp code-used', 'move-fact
 /** What the replies since the last enrolment imply. Codes up to the step `spent` have been used. */
 const enrolled = (seed: string, spent: number) => ({ seed, spent, wrong: 0, delayedUntilMs: 0 });
 
-function check(version: number, dice: Dice): void {
-  const chat = new GuardedChat(version);
+function check(dice: Dice): void {
+  const chat = new GuardedChat();
   const [caller, isGuessing] = [chat.caller(), dice.oneIn(3)];
   let past: ReturnType<typeof enrolled> | null = null;
 
@@ -42,7 +42,7 @@ function check(version: number, dice: Dice): void {
       continue;
     }
 
-    const use = dice.pick('otp', 'otp', 'otp', 'unenrol', version > 11 ? 'move-factor' : 'otp');
+    const use = dice.pick('otp', 'otp', 'otp', 'unenrol', 'move-factor');
     const fields = [use, chat.code(off, past.seed), ...(use === 'move-factor' ? [newPhone] : []), ANN];
     const reply = caller.ask(fields.join('|'));
     const title = `${use} with a code ${off} steps off at ${chat.nowMs}, after ${JSON.stringify(past)}`;
@@ -53,8 +53,7 @@ function check(version: number, dice: Dice): void {
       expect(caller.reply, title).toContain(`in ${Math.ceil((past.delayedUntilMs - chat.nowMs) / 1_000)} s`);
     } else if (Math.abs(off) > 1) {
       expect(reply, title).toBe('wrong-code');
-      const counts = chat.isDateSettled || version === 11;
-      past.delayedUntilMs = chat.nowMs + (counts ? (DELAYS_MS[past.wrong++] ?? HOUR_MS) : 30_000);
+      past.delayedUntilMs = chat.nowMs + (chat.isDateSettled ? (DELAYS_MS[past.wrong++] ?? HOUR_MS) : 30_000);
       situations.note('an hour', past.wrong > DELAYS_MS.length + 2);
     } else expect(reply, title).toBe(step + off > past.spent ? 'ok' : 'code-used');
     if (reply !== 'ok') continue;
@@ -66,7 +65,6 @@ function check(version: number, dice: Dice): void {
 }
 
 it('a second factor accepts each code of its window once, and delays codes after wrong ones', () => {
-  const runs = fc.noBias(fc.tuple(fc.constantFrom(11, 12), fc.nat()));
-  const property = fc.property(runs, ([version, seed]) => check(version, new Dice(seed)));
+  const property = fc.property(fc.noBias(fc.nat()), (seed) => check(new Dice(seed)));
   assertCovering(property, randomRuns(120), situations.reached);
 });

@@ -14,7 +14,7 @@ beforeEach(() => {
 const withCode = (line = ANN, steps = 0) => chat.attempt(`otp|${chat.code(steps)}|${line}`);
 const guess = (times: number, line = ANN) =>
   Array.from({ length: times }, () => chat.attempt(`otp|000000|${line}`)).at(-1);
-const hasFactor = () => chat.machine.people()!.byName('ann')!.hasFactor;
+const hasFactor = () => chat.machine.people().byName('ann')!.hasFactor;
 
 describe('a code', () => {
   // RFC 6238, appendix B, for SHA-1. A code of 6 digits is the end of the one with 8.
@@ -161,7 +161,7 @@ describe('a lost factor', () => {
       chat.enrol();
       chat.reset(flags);
 
-      expect(chat.machine.people()!.auditLog.at(-1)).toMatchObject({
+      expect(chat.machine.people().auditLog.at(-1)).toMatchObject({
         what: 'reset',
         note: expect.stringContaining('--remove-factor'),
       });
@@ -191,20 +191,6 @@ describe('a lost factor', () => {
     chat.enrol();
     expect(withCode(`0|ann123|${await chat.emailedTicket()}|changed`)).toBe('ok');
   });
-});
-
-it('version 10 knows none of the new lines and operator commands', () => {
-  chat = new GuardedChat(10);
-  for (const line of [
-    `otp|123456|${ANN}`,
-    `enrol|${SEED}|${chat.code()}|1|ben|secret`,
-    'unenrol',
-    'link|ann|new|ann123|secret',
-  ])
-    expect(chat.attempt(line), line).toBe('no-command');
-
-  expect(() => chat.reset({ removesFactor: true })).toThrow('unreadable');
-  expect(() => chat.operate({ kind: 'require-sso', required: 'all' })).toThrow('unreadable');
 });
 
 it('an administrator cannot send a password link that would be refused', () => {
@@ -276,12 +262,6 @@ describe('move-factor', () => {
     for (let i = 0; i < 5; i += 1) expect(move('000000', chat.code(0, NEW_SEED))).toBe('wrong-code');
     expect(move(chat.code(), chat.code(0, NEW_SEED))).toBe('codes-delayed');
   });
-
-  it('is unknown under version 11, whether it is well-formed or not', () => {
-    chat = new GuardedChat(11);
-    expect([move(chat.code(), chat.code(0, NEW_SEED)), move('', '')]).toEqual(['no-command', 'no-command']);
-    expect(hasFactor()).toBe(false);
-  });
 });
 
 describe.each(['mail|new@example.com', 'mail|'])('%s', (line) => {
@@ -300,15 +280,12 @@ describe.each(['mail|new@example.com', 'mail|'])('%s', (line) => {
     expect(chat.caller().must('enter|ann123|a-login-code-of-ann').ask(line)).toBe('mail-needs-sign-in');
 
     expect(afterMinutes(11, desk)).toBe('mail-needs-sign-in');
-    expect([chat.base.emails, chat.machine.people()!.byName('ann')!.mail]).toEqual([[], 'ann@example.com']);
+    expect([chat.base.emails, chat.machine.people().byName('ann')!.mail]).toEqual([[], 'ann@example.com']);
     expect(afterMinutes(9, desk.must(signIn()))).toBe('ok');
   });
 
-  it('needs none without either, or under version 11', () => {
+  it('needs none without either', () => {
     chat = new GuardedChat();
     expect(afterMinutes(60, chat.caller().must(ANN))).toBe('ok');
-
-    chat = new GuardedChat(11);
-    expect(afterMinutes(60, chat.enrol())).toBe('ok');
   });
 });

@@ -4,6 +4,7 @@ import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { browserLabel, toLabel } from '../../../../src/transport/pipe/client-labels.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
+import { storedUnder } from '../older-state.ts';
 import { ANN, Caller, GuardedChat, LOGIN_CODE, pushLine } from './guarded-chat.ts';
 
 let chat: GuardedChat;
@@ -106,19 +107,6 @@ describe('sign-ins', () => {
     expect(bot.ask('sign-ins')).toBe('only-logs-in');
     expect(bot.ask(`end-sign-in|${desk.ownSignIn}`)).toBe('only-logs-in');
   });
-
-  it('is unknown under version 11, which stores no label', () => {
-    const old = new GuardedChat(11);
-    const desk = old.device('Firefox').must(ANN);
-
-    expect([desk.ask('sign-ins'), desk.ask('end-sign-in|1')]).toEqual(['no-command', 'no-command']);
-    expect(
-      old.machine
-        .conversations()
-        ?.signIns(1 as never)
-        .map((it) => it.label),
-    ).not.toContain('Firefox');
-  });
 });
 
 describe('end-sign-in', () => {
@@ -144,11 +132,13 @@ describe('end-sign-in', () => {
   });
 
   it('tells sign-ins from before version 11 apart by their labels, and ends what has no label yet', () => {
-    chat = new GuardedChat(10);
-    chat.operate({ kind: 'log-out', name: 'ann' });
-    const [desk, lost] = [chat.caller().must(ANN), chat.caller().must(ANN, pushLine('lost'))];
-    const [deskTab, sleepingTab] = [tabOf(desk), tabOf(lost)];
-    chat.upgrade();
+    const signIn = () => {
+      chat = new GuardedChat();
+      chat.operate({ kind: 'log-out', name: 'ann' });
+      const [desk, lost] = [chat.caller().must(ANN), chat.caller().must(ANN, pushLine('lost'))];
+      return { desk, lost, deskTab: tabOf(desk), sleepingTab: tabOf(lost) };
+    };
+    const { desk, lost, deskTab, sleepingTab } = storedUnder(10, signIn, () => chat.base.harness);
 
     for (const it of [desk, deskTab]) it.reconnect(chat.device('Firefox', it.clientId));
     lost.reconnect(chat.device('Safari', lost.clientId));
@@ -212,21 +202,10 @@ describe('an account at its limit of clients', () => {
     expect(devices.map((it) => chat.opensFiles(it))).toEqual([false, ...Array<boolean>(LIMIT).fill(true)]);
   });
 
-  it('evicts an idle login before a client without one under version 11, as released', () => {
-    chat = new GuardedChat(11);
-    const phone = chat.caller().must(ANN);
-    phone.connection.drop();
-    for (let i = 0; i < LIMIT; i += 1) {
-      const device = chat.caller().must(ANN);
-      device.must(`sign-out|clients|${device.clientId}`).connection.drop();
-    }
-    expect(chat.opensFiles(phone)).toBe(false);
-  });
-
   it('has at most one login too many, however often a login code is used', () => {
     let tab = chat.caller().must(ANN);
     for (let i = 0; i < 3 * LIMIT; i += 1) tab = tabOf(tab);
-    expect(chat.machine.people()!.byName('ann')!.logins).toBe(LIMIT + 1);
+    expect(chat.machine.people().byName('ann')!.logins).toBe(LIMIT + 1);
   });
 });
 
@@ -270,14 +249,6 @@ describe('replaces', () => {
     const old = chat.caller().must(ANN);
     const next = replace(old);
     expect([next.isLoggedIn, chat.opensFiles(old)]).toEqual([false, false]);
-  });
-
-  it('is ignored under version 11, where the new ID works too', () => {
-    chat = new GuardedChat(11);
-    const old = chat.caller().must(ANN);
-    const next = replace(old);
-    expect(next.connection.send(`#1|${ANN}`).join()).toContain('ann is now logged in');
-    expect(chat.opensFiles(old)).toBe(true);
   });
 
   it('gives the new ID no guesses of its own', () => {

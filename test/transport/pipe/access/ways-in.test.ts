@@ -61,7 +61,7 @@ function invited(chat: GuardedChat, own: Caller, name: string): string {
 
 const accountOf = ({ machine }: GuardedChat) => [
   machine.credentialById('ann123'),
-  machine.people()!.byName('ann'),
+  machine.people().byName('ann'),
 ];
 
 it('lists every command that needs no login', () => {

@@ -271,13 +271,6 @@ it('has a row for each rule that ends logins', () => {
   ]);
 });
 
-it('users logout leaves an emailed link valid under version 10, as released', async () => {
-  const chat = new GuardedChat(10);
-  const ticket = await chat.emailedTicket();
-  chat.operate({ kind: 'log-out', name: 'ann' });
-  expect(chat.attempt(`0|ann123|${ticket}|changed`)).toBe('ok');
-});
-
 it('refuses a voided address link that a lagging node has accepted', async () => {
   const chat = new GuardedChat();
   const ticket = await chat.emailedTicket(chat.caller().must(ANN), 'typo@example.com');
@@ -287,5 +280,5 @@ it('refuses a voided address link that a lagging node has accepted', async () =>
   const command = { kind: 'set-mail', account, mail, credentialVersion: credentialVersion! } as const;
   chat.base.harness.n1.service.nodeCommands.submit(command, () => undefined);
   chat.base.harness.settle();
-  expect(chat.machine.people()!.byName('ann')!.mail).toBe('right@example.com');
+  expect(chat.machine.people().byName('ann')!.mail).toBe('right@example.com');
 });

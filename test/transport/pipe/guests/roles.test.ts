@@ -2,9 +2,7 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { appKeyOf, invitationKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { ANN, GuardedChat } from '../access/guarded-chat.ts';
 import { CODE, ChatWithGuests, namesOf, post, pushedDuring, rowsOf } from './chat-with-guests.ts';
 
 let chat: ChatWithGuests;
@@ -310,20 +308,8 @@ describe('a guest', () => {
 
   it('is still one after a restore from a snapshot, and so is an invited one', () => {
     inviteByOperator('#acme');
-    const people = copyOf(chat.machine).people()!;
+    const people = copyOf(chat.machine).people();
     expect(people.byName('gus')?.isGuest).toBe(true);
     expect(people.invitations.map((it) => people.guests.roomOf(it))).toEqual(['#acme']);
-  });
-
-  it('cannot be created before the upgrade', () => {
-    const old = new GuardedChat(VERSION_WITH.guests - 1);
-    old.operate({ kind: 'registration', registration: 'invited' });
-    expect(old.base.operate({ kind: 'make-guest', name: 'ann' })).toBe('unreadable');
-
-    old.operate({ kind: 'grant-admin', name: 'ann' });
-    const ann = old.caller().must(ANN, 'create|#acme');
-    expect(ann.ask(`admin|invite-guest|${CODE}|#acme`)).toBe('invalid');
-    const invite = { kind: 'invite', key: invitationKeyOf(CODE), uses: 1, forMs: 1, note: '' } as const;
-    expect(old.base.operate({ ...invite, guestRoom: '#acme' })).toBe('unreadable');
   });
 });

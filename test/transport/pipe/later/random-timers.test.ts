@@ -18,7 +18,7 @@ import { LaterChat } from './later-chat.ts';
 const ZONES = Object.entries({ UTC: 0, 'Asia/Kolkata': 5.5, 'Etc/GMT-14': 14, 'Etc/GMT+12': -12 });
 const FARTHEST_MS = 366 * DAY_MS;
 const MISSED = builtInText({ kind: 'failed', to: '#ops', reason: 'missed' });
-const situations = new Situations<string>('time-passed', 'time-too-far', 'only-posts-repeat', MISSED);
+const situations = new Situations<string>('time-passed', 'time-too-far', MISSED);
 
 /** A time as it is typed, and its first occurrence. A repeat also finds its first one after any time. */
 type When = { readonly typed: string; readonly dueMs: number; readonly after?: (ms: number) => number };
@@ -55,10 +55,9 @@ function drawWhen(dice: Dice, nowMs: number): When {
 }
 
 /** Gives a timer the time that its owner has asked for, and returns the reply that they must get. */
-function setTime(timer: Timer, when: When, nowMs: number, version: number): string {
+function setTime(timer: Timer, when: When, nowMs: number): string {
   const { isPost, isGone, dueMs, sentMs } = timer;
   if (isGone) return 'no-later-item';
-  if (when.after && !isPost && version === 11) return 'only-posts-repeat';
 
   // The same time neither skips nor repeats an occurrence, but it retries a post that has failed.
   if (when.typed === timer.when.typed && !(isPost && dueMs === Infinity)) return 'ok';
@@ -87,8 +86,8 @@ function* takeDue(timer: Timer, nowMs: number): Generator<string> {
   }
 }
 
-function check(version: number, dice: Dice): void {
-  const chat = new LaterChat(version);
+function check(dice: Dice): void {
+  const chat = new LaterChat();
   const timers = new Map<string, Timer>();
   const dueFires = () => fireCommands(chat.machine, { nowMs: () => 0, wallTimeMs: () => chat.nowMs });
   const fires: object[] = [];
@@ -114,7 +113,7 @@ function check(version: number, dice: Dice): void {
     lines.push(`${once(nowMs).typed} ${line}`);
 
     const reply = chat.ann.ask(line);
-    expect(reply, lines.join('\n')).toBe(isDrop && !old.isGone ? 'ok' : setTime(timer, when, nowMs, version));
+    expect(reply, lines.join('\n')).toBe(isDrop && !old.isGone ? 'ok' : setTime(timer, when, nowMs));
     situations.note(reply);
     if (reply === 'ok')
       timers.set(/item (\d+)/.exec(chat.ann.reply)![1]!, Object.assign(timer, { text, isGone: isDrop }));
@@ -132,7 +131,6 @@ function check(version: number, dice: Dice): void {
 }
 
 it('each occurrence of a timer is sent once, never early, and never after a cancellation', () => {
-  const runs = fc.noBias(fc.tuple(fc.constantFrom(11, 12), fc.nat()));
-  const property = fc.property(runs, ([version, seed]) => check(version, new Dice(seed)));
+  const property = fc.property(fc.noBias(fc.nat()), (seed) => check(new Dice(seed)));
   assertCovering(property, randomRuns(120), situations.reached);
 });

@@ -10,8 +10,8 @@ import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { drainSnapshot } from '../../../chat/snapshot/snapshot-helpers.ts';
 
-function chatWithReminder(version?: number): LaterChat {
-  const chat = new LaterChat(version);
+function chatWithReminder(): LaterChat {
+  const chat = new LaterChat();
   chat.ann.must(`remind|${NINE}||call Bob`);
   return chat;
 }
@@ -59,7 +59,7 @@ describe('a reminder', () => {
     chat.operate({ kind: 'ban', name: 'ann', note: '' });
     chat.waitWithUpkeep(HOUR_MS);
     expect(chat.textsBy('RemindServ')).toEqual([]);
-    expect(chat.machine.conversations()!.later(1 as never)).toMatchObject([{ reason: 'banned' }]);
+    expect(chat.machine.conversations().later(1 as never)).toMatchObject([{ reason: 'banned' }]);
   });
 
   it('fails visibly if its owner has blocked the built-in account', () => {
@@ -142,7 +142,7 @@ describe('Later', () => {
     ann.must('section|#ops|Sales');
 
     const { records } = withoutYielding(
-      exportPage(machine.people()!.byName('ann')!, machine.conversations()!, [], 0),
+      exportPage(machine.people().byName('ann')!, machine.conversations(), [], 0),
     );
 
     expect(records).toContainEqual({ kind: 'section', conversation: '#ops', name: 'Sales' });
@@ -159,7 +159,7 @@ describe('Later', () => {
   it.each(['delete', 'purge'] as const)("is emptied by an operator's %s", (kind) => {
     const chat = chatWithReminder();
     chat.operate({ kind, name: 'ann', sinceMs: 0, accounts: 1 });
-    expect(chat.machine.conversations()!.later(1 as never)).toEqual([]);
+    expect(chat.machine.conversations().later(1 as never)).toEqual([]);
   });
 });
 
@@ -238,20 +238,20 @@ describe('the built-in account', () => {
   );
 });
 
-describe('a reminder under version 12', () => {
+describe('a reminder that is sent or repeats', () => {
   const FRIDAY_MS = Date.parse(NINE);
   const dayAtNine = (days: number): string => new Date(FRIDAY_MS + days * DAY_MS).toISOString();
 
   /** The repeat is item 1, and its first occurrence, which has been sent, is item 2. */
   function chatWithRepeat(): LaterChat {
-    const chat = new LaterChat(12);
+    const chat = new LaterChat();
     chat.ann.must(`remind|${DAILY}||stretch`);
     chat.waitWithUpkeep(HOUR_MS);
     return chat;
   }
 
   it('names its message until it is snoozed, and then its next one', () => {
-    const chat = new LaterChat(12);
+    const chat = new LaterChat();
     chat.ann.must(`remind|${NINE}||call Bob`);
     chat.waitWithUpkeep(HOUR_MS);
     const first = chat.items()[0]!.sentAs;
@@ -261,12 +261,6 @@ describe('a reminder under version 12', () => {
     expect(chat.items()[0]!.sentAs).toBe(0);
     chat.waitWithUpkeep(HOUR_MS);
     expect(chat.textOf(chat.items()[0]!.sentAs)).toBe('Reminder: call Eve');
-  });
-
-  it('names no message under version 11', () => {
-    const chat = chatWithReminder(11);
-    chat.waitWithUpkeep(HOUR_MS);
-    expect(chat.items()).toMatchObject([{ status: 'reminded', sentAs: 0 }]);
   });
 
   it('repeats in private, and lists each occurrence as a reminder of its own', () => {
@@ -300,7 +294,7 @@ describe('a reminder under version 12', () => {
   });
 
   it('still repeats if the list is full', () => {
-    const chat = new LaterChat(12);
+    const chat = new LaterChat();
     chat.ann.must(`remind|${DAILY}||stretch`);
     for (let count = 1; count < MAX_LATER_ITEMS; count += 1) chat.ann.must(`remind|${dayAtNine(9)}||a`);
 
@@ -310,7 +304,7 @@ describe('a reminder under version 12', () => {
   });
 
   it('about a message loses its repeat when that is merely saved again', () => {
-    const chat = new LaterChat(12);
+    const chat = new LaterChat();
     chat.ann.must(`remind|${DAILY}|${chat.write('news')}|`, 'later-change|1||');
     expect(chat.items()).toMatchObject([{ kind: 'saved', repeat: null }]);
   });

@@ -3,8 +3,8 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { MAX_SCHEDULED_POSTS } from '../../../../src/chat/commands/later/store-item.ts';
 import { builtInMessageIn } from '../../../../src/chat/text/later.ts';
 import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
-import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
 import { ANN } from '../access/guarded-chat.ts';
+import { storedUnder } from '../older-state.ts';
 import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
 
 function chatWithPost(when = NINE, to = '#ops'): LaterChat {
@@ -82,7 +82,7 @@ describe('a scheduled post', () => {
     const chat = chatWithPost();
     chat.machine.pauseScheduledPosts();
     chat.reset({ revokesAll: true });
-    expect(chat.machine.conversations()!.later(1 as never)).toMatchObject([{ reason: 'reset' }]);
+    expect(chat.machine.conversations().later(1 as never)).toMatchObject([{ reason: 'reset' }]);
   });
 
   it('is stopped by a reset after a break-in, but not by an ordinary one', () => {
@@ -93,7 +93,7 @@ describe('a scheduled post', () => {
     chat.waitWithUpkeep(DAY_MS);
 
     expect(chat.textsBy('ann')).toEqual(['hello']);
-    expect(chat.machine.conversations()!.later(1 as never)).toMatchObject([
+    expect(chat.machine.conversations().later(1 as never)).toMatchObject([
       { status: 'failed', reason: 'reset' },
     ]);
   });
@@ -250,8 +250,8 @@ describe('a date that has just jumped', () => {
 
 describe('a post that a wrong clock has failed as missed', () => {
   /** All clocks are three days ahead for longer than a date takes to settle, and are then corrected. */
-  function chatWithMissedPost(when: string, version = 12): LaterChat {
-    const chat = new LaterChat(version);
+  function chatWithMissedPost(when: string): LaterChat {
+    const chat = new LaterChat();
     chat.ann.must(`schedule|#ops|${when}|hello`);
     chat.clockErrorMs = 3 * DAY_MS;
     chat.waitWithUpkeep(1_000);
@@ -295,15 +295,14 @@ describe('a post that a wrong clock has failed as missed', () => {
     expect([chat.items()[0]?.status, chat.textsBy('ann')]).toEqual(['paused', []]);
   });
 
-  it('stays failed under version 11, until the upgrade', () => {
-    const chat = chatWithMissedPost(NINE, 11);
+  it('waits again after the upgrade, if it has failed under version 11', () => {
+    const chat = storedUnder(
+      11,
+      () => chatWithMissedPost(NINE),
+      (it) => it.base.harness,
+    );
     const clock = { nowMs: () => 0, wallTimeMs: () => Date.parse(NINE) - 1 };
-    expect(fireCommands(chat.machine, clock)).toEqual([]);
-
-    const upgraded = copyOf(chat.machine);
-    expect(fireCommands(upgraded, clock)).toEqual([]);
-    upgraded.behaviourChanged(12);
-    expect(fireCommands(upgraded, clock)).toHaveLength(1);
+    expect(fireCommands(chat.machine, clock)).toHaveLength(1);
   });
 });
 

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { MAX_IN_SECTIONS } from '../../../../src/chat/commands/notifications/section.ts';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { ANN } from '../access/guarded-chat.ts';
-import { LaterChat, NINE } from './later-chat.ts';
+import { LaterChat } from './later-chat.ts';
 
 describe('section', () => {
   it("reaches the user's other devices, and nobody else", () => {
@@ -59,13 +58,5 @@ describe('section', () => {
 
     expect(chat.ann.ask('section|#ops|Sales')).toBe('too-many-in-sections');
     chat.ann.must('section|u1x|Sales', 'section|u2x|', 'section|#ops|Sales');
-  });
-});
-
-describe('older rules', () => {
-  it('know neither sections nor Later', () => {
-    const { ann } = new LaterChat(VERSION_WITH.later - 1);
-    for (const line of ['section|#ops|a', 'later', 'save|1', `schedule|#ops|${NINE}|a`, 'remind|?'])
-      expect(ann.ask(line)).toBe('no-command');
   });
 });

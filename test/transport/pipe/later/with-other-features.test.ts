@@ -74,7 +74,7 @@ it('an import does not link a user to the built-in account', () => {
   const people = [builtIn, ann].map((account) => ({ ...fay, passwordHash: 'hash', forMs: HOUR_MS, account }));
   chat.submit({ kind: 'bring-people', operator: 'root', from: 'slack T1', people });
 
-  expect(chat.machine.conversations()!.privateProfile(builtIn!).mail).toBe('');
+  expect(chat.machine.conversations().privateProfile(builtIn!).mail).toBe('');
   const imported = [...chat.machine.exportViews().knownPeople()].filter((it) => it?.origin === fay.origin);
   expect(imported).toMatchObject([{ account: ann }]);
 });
