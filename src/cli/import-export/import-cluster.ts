@@ -104,9 +104,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     this.#pageUrl = facts.page ?? null;
     this.#maxFileBytes = facts.limits.file;
     this.#maxSenderBytes = facts.limits.filesOfSender;
-    this.#unbannedAccounts = new Set(
-      facts.people.filter((it) => it.isBanned !== true).map((it) => it.account),
-    );
+    this.#unbannedAccounts = new Set(facts.people.filter((it) => !it.isBanned).map((it) => it.account));
     return facts;
   }
 
@@ -222,9 +220,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     }
     return {
       times: pages.flatMap(({ times }) => times),
-      withoutFile: pages.flatMap(({ withoutFile = [] }) => withoutFile),
+      withoutFile: pages.flatMap(({ withoutFile }) => withoutFile),
       joined: pages.flatMap(({ joined }) => joined),
-      events: pages.flatMap(({ events = [] }) => events),
+      events: pages.flatMap(({ events }) => events),
     };
   }
 

@@ -82,8 +82,6 @@ export interface ImportOptions extends ClusterOptions {
 const DEFAULT_READ_MB = 100;
 /** Stands in for the cluster's accounts and rooms in a dry run without a cluster. */
 const NO_FACTS = { people: [], rooms: [] };
-const IMPORTS_UNSUPPORTED =
-  'this cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.';
 
 /**
  * `conclave import FILE`: a dry run, or with `--yes` an import.
@@ -100,13 +98,9 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   const fetched = await fetchImportFacts(options);
   const facts = typeof fetched === 'string' ? null : fetched;
 
-  // If a cluster responds, only an old version can make an import impossible.
-  const whyImpossible =
-    typeof fetched === 'string' ? fetched.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
-
-  // `takes` says whether the cluster's version supports imports.
+  const whyImpossible = typeof fetched === 'string' ? fetched.replace(/^nothing was done: /, '') : '';
   const changesCluster = options.yes === true || options.restrict !== undefined;
-  if (changesCluster && facts?.takes !== true) throw new CliError(`nothing was imported: ${whyImpossible}`);
+  if (changesCluster && facts === null) throw new CliError(`nothing was imported: ${whyImpossible}`);
 
   // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MIB), facts ?? NO_FACTS);
@@ -249,7 +243,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     };
     if (options.yes === true) return importAndReport(job, cluster, forecast, differences);
 
-    const next = facts.takes ? howToImport(job, forecast, guestProblems) : `Note that ${IMPORTS_UNSUPPORTED}`;
+    const next = howToImport(job, forecast, guestProblems);
     printLines(
       ...reportLines(job, surveyed, facts, differences),
       ...leftOutSection(forecast.filesLeftOut),
@@ -540,9 +534,13 @@ function warnOfExcessAccess(
 /**
  * Fetches the cluster's limits, accounts and rooms. On failure, returns the reason as the end of a sentence.
  */
-export async function fetchImportFacts(options: ClusterOptions): Promise<ImportFacts | string> {
+async function fetchImportFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
-    return await readAsOperator<ImportFacts>(options, '/import', 'exact');
+    const facts = await readAsOperator<ImportFacts>(options, '/import', 'exact');
+    // Earlier releases serve a cluster below the floor. It has no guests, and may not be able to revoke access.
+    return Object.hasOwn(facts, 'takesGuests')
+      ? facts
+      : 'the cluster uses an older data format. Upgrade it first, as docs/guides/upgrading.md describes.';
   } catch (error) {
     if (error instanceof CliError || error instanceof ConfigError) return error.message;
     if (error instanceof RequestError) return `${error.at} ${error.message}.`;
