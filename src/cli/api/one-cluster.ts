@@ -10,7 +10,6 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import { CliError } from '../output.ts';
 import type { ClusterAnswers } from './query-cluster.ts';
 import { membersOf, queryAddress, type NodeAnswer } from './query-node.ts';
-import { withTooOldAsDown } from './too-old.ts';
 
 /** The status of each node that responded. */
 export const runningNodes = ({ answers }: Pick<ClusterAnswers, 'answers'>): readonly NodeStatus[] =>
@@ -26,9 +25,9 @@ export const foreignNodeError = (node: string): CliError =>
     `${node} belongs to another cluster. Stop it, and move its data folder away. Before it starts again, list the nodes of the right cluster in its configuration too.`,
   );
 
-/** Returns the answers with every node counted as down that is too old, or of another cluster. */
+/** Returns the answers with every node of another cluster counted as down. */
 export function withinCluster(cluster: ClusterAnswers, clusterId: string | null): ClusterAnswers {
-  const answers = withTooOldAsDown(cluster.answers).map((answer): NodeAnswer =>
+  const answers = cluster.answers.map((answer): NodeAnswer =>
     answer.kind === 'up' && isForeign(answer.status, clusterId)
       ? { kind: 'down', node: answer.node, why: 'belongs to another cluster' }
       : answer,

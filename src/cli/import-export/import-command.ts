@@ -537,7 +537,7 @@ function warnOfExcessAccess(
 async function fetchImportFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
     const facts = await readAsOperator<ImportFacts>(options, '/import', 'exact');
-    // Earlier releases serve a cluster below the floor. It has no guests, and may not be able to revoke access.
+    // Earlier releases serve a cluster below the floor, which has no guests.
     return Object.hasOwn(facts, 'takesGuests')
       ? facts
       : 'the cluster uses an older data format. Upgrade it first, as docs/guides/upgrading.md describes.';
