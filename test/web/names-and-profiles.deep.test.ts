@@ -322,8 +322,8 @@ describe('room display names and user profiles (needs Chromium)', () => {
   });
 
   it("saves quiet hours in the browser's time zone, and sends no push notification in them", async () => {
-    await conclave(cluster, 'people', 'push', 'on');
-    await conclave(cluster, 'people', 'push-services', service.name);
+    await conclave(cluster, 'push', 'on');
+    await conclave(cluster, 'push', 'services', service.name);
 
     // Hal and Ida subscribe to push notifications, and join Ben's room, whose address is #kuche.
     await ben.ask('create|#Küche');
@@ -475,7 +475,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
   // This test must run last, because it restricts registration.
   it('lets a user invite a colleague if the operator allows it', async () => {
     const kim = await signUp('kim');
-    await conclave(cluster, 'people', 'registration', 'invited');
+    await conclave(cluster, 'users', 'registration', 'invited');
     await conclave(cluster, 'settings', 'invitationsPerUser=1');
 
     await until('the page offers invitations', async () => {

@@ -66,8 +66,8 @@ describe('single sign-on and password reset in the browser', () => {
     writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
     writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
     await runConclave(
-      'people',
-      'login',
+      'sso',
+      'setup',
       provider.issuer,
       '--client',
       CLIENT.client,
@@ -77,8 +77,8 @@ describe('single sign-on and password reset in the browser', () => {
       'Example Ltd',
     );
     await runConclave(
-      'people',
-      'mail',
+      'email',
+      'setup',
       mail.address,
       '--from',
       'chat@example.com',
