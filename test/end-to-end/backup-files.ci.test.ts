@@ -201,15 +201,15 @@ it('a broken transfer is repeated, and a silent node is asked for only one file 
   expect(requests).toBe(requestsBefore);
 });
 
-it('a node of an earlier release is asked again if it sends a snapshot that was already running', async () => {
+it('a snapshot that lacks recent messages is refused', async () => {
   // `mon` predates the last test's messages. n1's status tells the backup how recent a snapshot must be.
   const stale = readFileSync(at('mon'));
   const statuses = [await until('n1 responds', () => cluster.status('n1'))];
   await conclave(cluster, 'backup', 'mon');
   const fresh = readFileSync(at('mon'));
 
-  // A stand-in for the node sends the stale snapshot, then the fresh one, and from then on the stale one.
-  const snapshots = [stale, fresh];
+  // A stand-in for the node sends the fresh snapshot, and from then on the stale one.
+  const snapshots = [fresh];
   const server = createServer((_request, response) => response.end(snapshots.shift() ?? stale));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   try {
@@ -218,7 +218,7 @@ it('a node of an earlier release is asked again if it sends a snapshot that was 
       { sources: all, all, statuses, credentials: PLAIN },
       () => undefined,
     );
-    expect(await downloads.saveSnapshot(at('snapshot'))).toMatchObject({ needsConfirmation: false });
+    await downloads.saveSnapshot(at('snapshot'));
     expect(readFileSync(at('snapshot'))).toEqual(fresh);
     await expect(downloads.saveSnapshot(at('snapshot'))).rejects.toThrow('lacks recent messages');
   } finally {

@@ -3,13 +3,16 @@
  * the shared ones into the cluster. `strangers.wrongPasswords`, an abuse limit, serves as the example.
  */
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { conclave } from '../support/conclave.ts';
-import { prepareOnStoredData } from '../support/stored-cluster.ts';
 import { until } from '../support/until.ts';
+import { prepareStoredCluster, removeStoredCluster } from './stored-cluster.ts';
 
 it("the data of 0.5.1 adopts the file's settings, and an outdated file causes no warning", async () => {
-  const cluster = await prepareOnStoredData('0.5.1', { strangers: { wrongPasswords: 7 } });
+  const stored = await prepareStoredCluster('0.5.1', { strangers: { wrongPasswords: 7 } });
+  onTestFinished(() => removeStoredCluster(stored));
+  const { cluster } = stored;
+
   cluster.startAll();
   await cluster.untilReady();
   await until('the cluster stores the setting', async () =>

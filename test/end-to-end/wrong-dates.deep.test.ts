@@ -8,8 +8,8 @@ import { NOTES_FOLDER } from '../../src/disk/disk.ts';
 import { conclave } from '../support/conclave.ts';
 import { MachineClocks } from '../support/machine-clocks.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { prepareOnStoredData } from '../support/stored-cluster.ts';
 import { until } from '../support/until.ts';
+import { prepareStoredCluster, removeStoredCluster } from './stored-cluster.ts';
 
 const WAITING = 'reminders and scheduled posts wait';
 
@@ -166,8 +166,10 @@ it('a node that starts late without a note of the date does not adopt the wrong 
 });
 
 it('timers wait if the data of 1.1.0 first starts with wrong clocks', async () => {
-  const cluster = await prepareOnStoredData('1.1.0');
-  const clocks = new MachineClocks(cluster.folder);
+  const stored = await prepareStoredCluster('1.1.0');
+  onTestFinished(() => removeStoredCluster(stored));
+  const { cluster, clocks } = stored;
+
   clocks.setError(1_100 * DAY_MS);
   for (const id of cluster.ids) cluster.start(id, clocks.program);
   await cluster.untilReady();
