@@ -13,15 +13,17 @@
  * on a long log and leaves its commands on disk. Most runs have a membership gate, which objects to additions
  * and postpones removals.
  *
- * Runs with rooms start with version 1 of the rules, and upgrade early, usually at bootstrap. Some go
- * straight to the last version. The others stop at an older one, and a rolling upgrade follows at a random
- * time, or never. `faults/draw-plan.ts` has their shares.
+ * Every cluster begins at version 1 of the rules, and its first leader raises it to the floor. Clients and
+ * faults do not wait for that. Some runs are upgraded further, to a made-up version (`world/releases.ts`).
+ * About half of the runs with rooms have a guest. `faults/draw-plan.ts` has the shares.
  *
  * A run checks these properties:
  * - Raft's invariants (`invariants/`) hold after every event.
  * - The driver gives each request one true answer (`driver.ci.test.ts`).
  * - Users see the same messages, in the same order, as in the reference model. Nothing that was reported as
  *   not done happens.
+ * - Below the floor, no command is decided, and a node tells its clients nothing about the chat.
+ * - A guest learns of no stranger and of no other room (`oracle/guest-checks.ts`).
  * - Every result and state matches a state machine that applies the same log without faults.
  * - With a majority of the disks intact, nothing acknowledged is lost, and the cluster recovers after the
  *   faults. It elects a leader within a fixed number of ticks, a write and a read succeed, and all members

@@ -21,6 +21,7 @@ import type { RecordedEvent } from './report/event-log.ts';
 import { run, type Outcome } from './run.ts';
 import { planWithFaults } from './scenario-helpers.ts';
 import { REAL_SETTINGS } from './world/real-settings.ts';
+import { MADE_UP_VERSION } from './world/releases.ts';
 
 const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' };
 /** How many of its last events the report of a failed run shows. */
@@ -49,7 +50,10 @@ describe('trace export of a simulated run', () => {
     const upgrade = { id: 2, atMs: 0, kind: 'roll', everyMs: 1 } as const;
     const grown = { ...planWithFaults(1, 'within', [addition, upgrade], 1), forMs: 200 };
     const events: RecordedEvent[] = [];
-    expect(run(grown, (event) => events.push(event)).counts).toMatchObject({ rulesVersion: 2, voters: 4 });
+    expect(run(grown, (event) => events.push(event)).counts).toMatchObject({
+      rulesVersion: MADE_UP_VERSION,
+      voters: 4,
+    });
 
     const { nodes, messages, logs } = pictureOf(grown, events, 'all held');
 

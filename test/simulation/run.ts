@@ -21,8 +21,6 @@ export interface Outcome {
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/** The share of runs with rooms in which the nodes start on the next release, without a rolling upgrade. */
-const START_UPGRADED_SHARE = 0.7;
 const ROLL_EVERY_MS = 20;
 
 /**
@@ -80,15 +78,16 @@ function outcomeOf(eventLog: EventLog, plan: Plan): Outcome {
       ...checker.reference.chat?.state.cleanup?.counts,
       ...(plan.outside === true ? checker.reference.importAndEmail.counts : {}),
       ...checker.reference.accountRecords.counts,
+      ...checker.reference.guests.counts,
     },
   };
 }
 
 function simulate(world: World): void {
-  // Start the nodes. In a calm birth, clients and faults wait until the cluster is bootstrapped.
-  const hasRooms = world.plan.devices !== undefined;
-  const startsUpgraded = hasRooms && world.dice.of('rooms').chance(START_UPGRADED_SHARE);
-  if (startsUpgraded || world.plan.raisesLate === true) world.operator.beginWithNext();
+  // Start the nodes. In a calm birth, clients and faults wait until the cluster is bootstrapped. They do not
+  // wait for its rise to the floor.
+  const { upgrade } = world.plan;
+  if (upgrade === 'at-birth' || world.plan.raisesLate === true) world.operator.beginWithNext();
   for (const host of world.hosts) if (host.isInUse) host.start();
   if (world.plan.birth === 'calm')
     expectEventually(world, 'A Cluster Is Born', () =>
@@ -99,14 +98,12 @@ function simulate(world: World): void {
   for (const client of world.clients) client.start();
   for (const person of world.people) person.start();
   world.faults.begin();
-  if (hasRooms) {
-    world.operator.roll(ROLL_EVERY_MS);
-    const { lateUpgrade } = world.plan;
-    if (lateUpgrade !== undefined)
-      world.in(lateUpgrade.afterMs * MS, () => world.operator.rollToNewest(ROLL_EVERY_MS));
+  if (typeof upgrade === 'object') world.in(upgrade.afterMs * MS, () => world.operator.roll(ROLL_EVERY_MS));
+  if (world.hasRooms) {
     world.operator.limitHistory();
     new AccountOperator(world).begin();
   }
+  if (world.plan.hasGuest === true) world.guestOperator.begin();
   if (world.plan.timers === true) world.calendar.speedUp();
   if (world.plan.refuses === true) new CleanupOperator(world).begin();
   if (world.plan.outside === true) {

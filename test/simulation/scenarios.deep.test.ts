@@ -23,6 +23,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Fault, Plan } from './faults/plan.ts';
+import { MADE_UP_VERSION } from './world/releases.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 
@@ -226,7 +227,7 @@ describe('simulated three-node cluster', () => {
 
     // Each of the three nodes reports that the version was raised.
     expect(counts['raised']).toBeGreaterThanOrEqual(3);
-    expect(counts['rulesVersion']).toBe(2);
+    expect(counts['rulesVersion']).toBe(MADE_UP_VERSION);
   });
 
   it.each(SEEDS)(

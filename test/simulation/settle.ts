@@ -149,18 +149,18 @@ function checkRecovery(world: World): void {
     membersThatRun(world).every(({ process }) => (process?.node.pressure ?? 0) === 0),
   );
 
-  if (world.hasTimers) expectTimersFire(world);
+  if (world.plan.timers === true) expectTimersFire(world);
 
   // Check this before sending more commands: missed messages must arrive without a further command.
   const certain = world.clients.filter(({ kind, wasPurged }) => kind === 'certain' && !wasPurged);
   expectEventually(world, 'Liveness: What Came Is Shown', () =>
     certain.every(({ who, account }) => world.shownOracle.hasAll(who, account)),
   );
-  const devices = world.clients.filter(({ kind, wasPurged }) => kind === 'device' && !wasPurged);
+  const devices = world.clients.filter(({ usesRooms, wasPurged }) => usesRooms && !wasPurged);
   expectEventually(world, 'Liveness: What Came Is Shown', () => devices.every(({ hasAll }) => hasAll));
 
   // New commands succeed: each client sends itself a message (`3`) and lists the accounts (`2`).
-  for (const client of world.clients) {
+  for (const client of world.clients.filter(({ kind, usesRooms }) => kind !== 'guest' || usesRooms)) {
     client.ask(`3|${client.account}|${world.texts.next()}`);
     client.ask('2');
   }
@@ -170,7 +170,7 @@ function checkRecovery(world: World): void {
   );
 
   // Work that takes several commands is completed.
-  if (world.plan.outside === true && world.hasVersion5) {
+  if (world.plan.outside === true) {
     let isFinished = false;
     world.importer.finish(() => {
       isFinished = true;

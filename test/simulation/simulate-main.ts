@@ -57,7 +57,8 @@ Most runs inject faults at random. A theme repeats a few kinds of them,
 because some bugs need several events in a row.
 
 One run in four has rooms and devices, an import that is undone, email reminders
-and expiring single sign-on. Some of these upgrade from version 1 under load.
+and expiring single sign-on. About half of these have a guest, and some
+are upgraded to a made-up next version under load.
 
 A cluster of one never loses its disk. The disk returns a wrong bit for a while:
 the node must refuse to start, and have everything once reads are correct again.`;

@@ -1,8 +1,8 @@
 /* Further runs of some themes, with checks of their features. `themes.ci.test.ts` runs every theme. */
 
 import { describe, expect, it } from 'vitest';
+import { FLOOR } from '../../src/chat/version-table.ts';
 import { seedOfRun } from '../support/generated-runs.ts';
-import { NEXT } from '../support/next-rules.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import {
   expectNoFailure,
@@ -13,10 +13,11 @@ import {
   STEPS,
 } from './expect-passes.ts';
 import { drawPlan } from './faults/draw-plan.ts';
+import { MADE_UP_VERSION } from './world/releases.ts';
 
 const RUNS_WITH_ROOMS = randomRuns(16);
 
-describe('simulated cluster that is upgraded to rooms, history and devices', () => {
+describe('simulated cluster with rooms, history and devices', () => {
   it.each(seedRanges(RUNS_WITH_ROOMS))(
     'shows all devices of an account the same messages, complete and in order, seeds %i to %i',
     (first, last) => {
@@ -36,7 +37,7 @@ describe('simulated cluster whose clients ping often and acknowledge rooms rarel
   });
 });
 
-describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
+describe('simulated cluster with administrators, webhooks and imports', () => {
   it.each(['administrators', 'webhooks'])('holds all invariants in the theme %s', (theme) => {
     expectNoFailure(seedOfRun(1), seedOfRun(randomRuns(6)), 'within', theme);
   });
@@ -53,27 +54,23 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     expectThemeReaches('webhook floods', ['trimmedWebhookLines'], { minRuns: 4, nodes: 1, steps: STEPS });
   });
 
-  // The second upgrade begins after `afterMs`, unless the faults and the load have ended by then. They end
-  // after 600 ms. `NEXT` is the last version of the rules, which may be unreleased.
+  // The faults and the load end after 600 ms, and no upgrade begins after that.
   it.each([
-    { ending: 'stays on version 6', fromVersion: 6, afterMs: 60_000, rulesVersion: 6 },
-    { ending: 'is upgraded from version 6 under load', fromVersion: 6, afterMs: 300, rulesVersion: NEXT },
-    { ending: 'is upgraded from version 7 under load', fromVersion: 7, afterMs: 300, rulesVersion: NEXT },
-    { ending: 'stays on version 8', fromVersion: 8, afterMs: 60_000, rulesVersion: 8 },
-    { ending: 'is upgraded from version 8 under load', fromVersion: 8, afterMs: 300, rulesVersion: NEXT },
-  ])('holds all invariants if it $ending', ({ fromVersion, afterMs, rulesVersion }) => {
+    { ending: 'stays at the floor', upgrade: { afterMs: 60_000 }, rulesVersion: FLOOR },
+    { ending: 'is upgraded under load', upgrade: { afterMs: 300 }, rulesVersion: MADE_UP_VERSION },
+    { ending: 'begins with the next release', upgrade: 'at-birth', rulesVersion: MADE_UP_VERSION },
+  ] as const)('holds all invariants if it $ending', ({ upgrade, rulesVersion }) => {
     const plan = drawPlan(3, { nodes: 3, steps: null, budget: 'within', theme: 'administrators' });
-    const counts = expectPasses({ ...plan, forMs: 600, lateUpgrade: { fromVersion, afterMs } });
-    expect(counts).toMatchObject({ rulesVersion });
+    expect(expectPasses({ ...plan, forMs: 600, upgrade })).toMatchObject({ rulesVersion });
   });
 });
 
-describe('simulated cluster under version 6 of the chat rules', () => {
-  // The simulator's names for the features of version 6. A run has a counter for each one that it used.
+describe('simulated cluster with threads, files and profiles', () => {
+  // The simulator's names for these features. A run has a counter for each one that it used.
   const FEATURES =
     'comment files activity-read mute picture remove-picture invitation display found-as until hours settings revoke-imported';
 
-  it('exercises every version 6 feature in a run that also installs a snapshot', () => {
+  it('exercises every feature in a run that also installs a snapshot', () => {
     const unusedFeatures = new Set(FEATURES.split(' '));
     for (let run = 1; run <= MAX_RUNS && unusedFeatures.size > 0; run += 1) {
       const counts = expectPasses(

@@ -42,11 +42,14 @@ import { THEMES } from './faults/themes.ts';
 
 const LENGTH = IS_DEEP ? { minRuns: 3, steps: 12_000 } : { minRuns: 1, steps: 6_000 };
 
+/** The guest posts, is refused, receives lines and notices, and asks for lists that must omit something. */
+const OF_THE_GUEST = ['guestPosts', 'guestRefusals', 'guestLines', 'guestNotices', 'guestSecrets'];
+
 /** A few runs of a theme catch few bugs, so CI has only these cheap themes. The deep run has all. */
 const SITUATIONS_IN_CI = {
   'dies over snapshots': ['snapshotsSent', 'installed'],
   'members come and go': ['added', 'promoted', 'removed'],
-  rooms: ['shownToDevices', 'installed', 'importedLines'],
+  rooms: ['shownToDevices', 'installed', 'importedLines', ...OF_THE_GUEST],
   'disks that forget': ['doubts', 'readmitted'],
   contested: ['leaderChanges', 'inDoubt'],
   'timer races': ['duplicateFires', 'firesAfterDrop', 'lateDrops'],
@@ -74,7 +77,7 @@ const SITUATIONS_OF_THEME = {
   'syncs that fail': ['crashesInMidBatch'],
   'no room to write over anything': ['short'],
   'falls behind': ['leaderChanges'],
-  history: ['shownToDevices', 'installed'],
+  history: ['shownToDevices', 'installed', 'guestLines'],
   purged: ['snapshots by request'],
   'long frames': ['overtakingFrames'],
   'shrunk to one': ['removed'],
@@ -89,7 +92,7 @@ const SITUATIONS_OF_THEME = {
   administrators: ['shownToDevices', 'leaderChanges'],
   webhooks: ['post-parts', 'post-repeat', 'edit-post'],
   'webhook floods': ['trimmedWebhookLines'],
-  retention: ['shownToDevices', 'installed'],
+  retention: ['shownToDevices', 'installed', 'guestLines'],
   'full chats': [
     'spaceRefusals',
     'installed',

@@ -55,7 +55,7 @@ export function administrationLine(
   if (sender.apps.size === 0 && stream.chance(0.2)) return `app|bot|${APP_PASSWORD}`;
   if (stream.chance(0.02)) return `1|${wildAccount(stream)}`;
   const name = stream.pick(ROOMS);
-  return state.conversations?.hasVersion7 === true && stream.chance(sender.isAdministrator ? 0.5 : 0.04)
+  return stream.chance(sender.isAdministrator ? 0.5 : 0.04)
     ? `admin|${action(stream, state, name)}`
     : roomLine(stream, state, sender, name);
 }
@@ -68,7 +68,7 @@ function action(stream: Stream, state: ReferenceState, name: string): string {
   if (roll < 0.2) return `ban|${where((it) => hasInvited(room, it) || it.index === room?.owner)}|left`;
   if (roll < 0.5) return `unban|${where(isBanned)}`;
   if (roll < 0.8) return `owner|${name}|${where((it) => isMember(room, it) && !it.isAdministrator)}`;
-  if (state.conversations?.hasVersion8 === true && roll < 0.87)
+  if (roll < 0.87)
     return `invite-team|${stream.pick(USER_CODES)}|new@example.com,${wildAccount(stream)}@example.com`;
   return stream.pick([
     `invite|${stream.pick(USER_CODES)}`,
@@ -90,7 +90,7 @@ function roomLine(stream: Stream, state: ReferenceState, sender: RefAccount, nam
   const roll = stream.next();
   if (roll < 0.15) return `leave|${name}`;
   if (roll < 0.18) return `hook|${name}|alerts|${HOOK_CODES[0]}`;
-  if (state.conversations?.hasVersion8 === true && stream.chance(0.3)) {
+  if (stream.chance(0.3)) {
     const hasLeft = ({ index }: RefAccount): boolean => room.leavers.has(index);
     return stream.pick([
       `add|${name}|${where((it) => !isMember(room, it))}`,
@@ -111,8 +111,7 @@ function roomLine(stream: Stream, state: ReferenceState, sender: RefAccount, nam
 export function administrationCommand(stream: Stream, state: ReferenceState): OperatorCommand {
   const where = (test: (account: RefAccount) => boolean): string => accountWhere(stream, state, test);
   const room = stream.pick(ROOMS);
-  // Before version 7, only the first two exist.
-  const roll = stream.next() * (state.conversations?.hasVersion7 === true ? 1 : 0.5);
+  const roll = stream.next();
   if (roll < 0.4) return { kind: 'unban', name: where(isBanned) };
   if (roll < 0.5) {
     const name = where((it) => it.isAdministrator || hasInvited(state.conversations?.roomCalled(room), it));

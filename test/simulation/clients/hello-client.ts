@@ -10,6 +10,7 @@ import { isConversationLine } from '../../../src/client/server-line.ts';
 import { clientKeyOf, hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Answer, Invocation } from '../oracle/client-oracle.ts';
+import type { GuestChecks } from '../oracle/guest-checks.ts';
 import type { SentHello } from '../oracle/hello-oracle.ts';
 import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
@@ -17,6 +18,7 @@ import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
 import { abandoningLines } from './abandoning-workload.ts';
 import { administrationLine } from './administration-workload.ts';
+import { GUEST_ACCOUNT, GUEST_ROOMS, firstGuestLines, guestLine, lineAboutGuest } from './guest-workload.ts';
 import { timerLine } from './timer-workload.ts';
 import { floodLine, floodPost } from './webhook-flood.ts';
 import { richPost, WebhookSender, webhookLine } from './webhook-workload.ts';
@@ -26,35 +28,37 @@ import {
   certainLine,
   deviceAccount,
   deviceLine,
-  version4Line,
+  messageLine,
   HOOK_CODES,
   invitedLine,
   joiningLine,
   loginLine,
   signOutLine,
   importedRoomLine,
-  version5Line,
+  moderationLine,
   retentionLine,
-  version3Line,
+  passwordLine,
   personalLine,
-  version6Line,
+  fileOrThreadLine,
   wildLine,
   WILD_ACCOUNTS,
 } from './workload.ts';
 
 const MAX_UNANSWERED = 6;
-const POLL_EVERY_MS = 10;
 const GUIDED_THINK_MS = 30;
+
+type ClientKind = 'certain' | 'wild' | 'device' | 'guest';
 
 /**
  * A simulated program that uses the real client state machine. It numbers its commands, saves its state,
  * crashes and restarts, and must never see a message twice.
  * A `certain` client stays logged in to its own account, so all its messages can be tracked. A `wild` client
- * uses any shared account. A `device` also uses rooms.
+ * uses any shared account. A `device` also uses rooms. A `guest` is a device that signs up with an
+ * invitation.
  */
 export class HelloClient {
   readonly who: string;
-  readonly kind: 'certain' | 'wild' | 'device';
+  readonly kind: ClientKind;
   /** When the last delay ends that a node has imposed for wrong passwords. */
   delayedUntilUs = 0;
   readonly #world: World;
@@ -62,7 +66,7 @@ export class HelloClient {
   readonly #webhookSender = new WebhookSender();
   readonly #stream: Stream;
   readonly #importStream: Stream;
-  readonly #version6: Stream;
+  readonly #personalStream: Stream;
   #machine: ClientMachine | null = null;
   /** The ID in the last `hello`, to which replies belong. An expired client has a new ID by then. */
   #greetedAs: string | null = null;
@@ -84,14 +88,14 @@ export class HelloClient {
   /** IDs of all lines that it received. */
   readonly #seen: number[] = [];
 
-  constructor(world: World, number: number, kind: 'certain' | 'wild' | 'device') {
+  constructor(world: World, number: number, kind: ClientKind) {
     this.#world = world;
     this.#number = number;
     this.kind = kind;
     this.who = `${kind}-${number}`;
     this.#stream = world.dice.of('client', number);
     this.#importStream = world.dice.of('client', number, 'elsewhere');
-    this.#version6 = world.dice.of('client', number, 'version-6');
+    this.#personalStream = world.dice.of('client', number, 'personal');
   }
 
   get unanswered(): number {
@@ -113,17 +117,18 @@ export class HelloClient {
     return this.#ids.some((id) => this.#world.model.purgedClients.has(clientKeyOf(id)));
   }
 
+  /** Whether it is owed the lines of its rooms. A run may end before the guest has signed up. */
+  get usesRooms(): boolean {
+    return this.kind === 'device' || (this.kind === 'guest' && this.#isLoggedIn);
+  }
+
   get account(): string {
+    if (this.kind === 'guest') return GUEST_ACCOUNT;
     return this.kind === 'device' ? deviceAccount(this.#number) : certainAccount(this.#number);
   }
 
   start(): void {
     if (this.#machine !== null) return;
-    if (this.kind === 'device' && !this.#world.hasVersion2) {
-      // Wait, because a cluster without device support would register it permanently as an ordinary client.
-      this.#world.in(POLL_EVERY_MS * MS, () => this.start());
-      return;
-    }
     this.#startCount += 1;
     const { settings, ids } = this.#world;
     this.#machine = new ClientMachine({
@@ -133,7 +138,7 @@ export class HelloClient {
       random: () => this.#stream.next(),
       saved: this.#saved,
       atClose: 'keep',
-      ...(this.kind === 'device' ? { as: 'device' } : {}),
+      ...(this.kind === 'device' || this.kind === 'guest' ? { as: 'device' } : {}),
     });
 
     // At its first start, the client creates its account (`1`). A device also logs in (`0`), because another
@@ -144,6 +149,9 @@ export class HelloClient {
       this.#send(`1|${this.account}${this.#number % 2 === 0 ? '' : '|secret'}`, null);
     if (isFirst && this.kind === 'device')
       for (const line of [`1|${this.account}`, `0|${this.account}123`]) this.#send(line, null);
+    // An invitation for a guest needs a room.
+    if (isFirst && this.kind === 'device' && this.#world.plan.hasGuest === true)
+      this.#send(`create|${this.#stream.pick(GUEST_ROOMS)}|${this.#stream.pick(['all', 'invited'])}`, null);
     this.#scheduleNextCommand();
   }
 
@@ -183,105 +191,107 @@ export class HelloClient {
 
   /** Posts to a webhook through a random node, as an external program would. */
   #post(): void {
-    const { hosts, texts, model, hasVersion6, hasVersion7 } = this.#world;
+    const { servingHosts, texts } = this.#world;
+    if (servingHosts.length === 0) return;
+
+    const { model } = this.#world;
     const key = hookKeyOf(this.#stream.pick(HOOK_CODES));
-    const { process } = this.#stream.pick(hosts);
-    if (process === null) return;
-    // Under version 6, a post with the new fields must have no effect.
-    const post =
-      hasVersion6 && this.#stream.chance(hasVersion7 ? 0.9 : 0.2)
-        ? richPost(this.#stream, model, texts, process.machine.files()?.ticketClusterMs ?? 0)
-        : ({ kind: 'post', key, text: texts.next() } as const);
+    const { machine, service } = this.#stream.pick(servingHosts).process!;
+    const post = this.#stream.chance(0.9)
+      ? richPost(this.#stream, model, texts, machine.files().ticketClusterMs)
+      : ({ kind: 'post', key, text: texts.next() } as const);
 
     // A retry goes to a random node too, and so may follow a failover.
-    const hasVersion8 = model.conversations?.hasVersion8 === true;
-    const command = hasVersion8 ? this.#webhookSender.next(this.#stream, model, texts, post) : post;
-    process.service.nodeCommands.submit(command, () => undefined);
+    service.nodeCommands.submit(this.#webhookSender.next(this.#stream, model, texts, post), () => undefined);
   }
 
-  /** Returns false if there is no webhook to flood with, or the chosen node is down. */
+  /** Returns false if there is no webhook to flood with, or no node serves. */
   #tryFloodPost(): boolean {
-    const { hosts, model, texts } = this.#world;
-    const { process } = this.#stream.pick(hosts);
+    const { servingHosts, model, texts } = this.#world;
     const post = floodPost(this.#stream, model, texts);
-    if (process === null || post === null) return false;
+    if (servingHosts.length === 0 || post === null) return false;
 
-    process.service.nodeCommands.submit(post, () => undefined);
+    this.#stream.pick(servingHosts).process!.service.nodeCommands.submit(post, () => undefined);
     return true;
   }
 
   #sendRandomCommand(): void {
-    const { texts, plan } = this.#world;
-    if (this.kind === 'wild' && plan.guided !== undefined) return this.#sendGuided();
-    if (this.kind === 'device' && this.#world.hasVersion4 && this.#stream.chance(0.05)) this.#post();
+    if (this.kind === 'wild' && this.#world.plan.guided !== undefined) return this.#sendGuided();
+    if (this.kind === 'guest' && !this.#hasGuest) return this.#signUpAsGuest();
+    if (this.kind === 'device' && this.#stream.chance(0.05)) this.#post();
 
-    // The special workloads of the plan come first, as far as the version of the rules allows them.
-    if (this.kind === 'device' && this.#world.hasTimers && this.#stream.chance(0.8))
-      return this.#send(timerLine(this.#stream, this.#world, this.account), null);
-    if (
-      this.kind === 'device' &&
-      plan.refuses === true &&
-      this.#world.hasVersion8 &&
-      this.#stream.chance(0.5)
-    ) {
-      this.#abandoningLines ??= abandoningLines(texts);
-      return this.#send(this.#abandoningLines.next().value, null);
-    }
-    if (
-      this.kind === 'device' &&
-      plan.outside === true &&
-      this.#world.hasVersion5 &&
-      this.#importStream.chance(0.1)
-    )
-      return this.#send(importedRoomLine(this.#importStream, texts), null);
-    if (
-      this.kind === 'wild' &&
-      plan.departures === true &&
-      this.#world.hasVersion2 &&
-      this.#stream.chance(0.4)
-    )
-      return this.#send(joiningLine(this.#stream), null);
-    if (
-      this.kind === 'device' &&
-      plan.retention === true &&
-      this.#world.hasVersion6 &&
-      this.#stream.chance(0.5)
-    )
-      return this.#send(retentionLine(this.#stream, texts, this.#own), null);
-    if (this.kind !== 'certain' && this.#world.hasVersion6 && this.#version6.chance(0.2))
-      return this.#send(this.#version6Line(), null);
+    const special = this.#specialLine();
+    if (special !== null) return this.#send(special, null);
 
     const line = this.#ordinaryLine();
     const deadlineMs = this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null;
     this.#send(line, deadlineMs);
   }
 
-  /** A request for this kind of client, from one of the versions of the rules that are in force. */
+  get #hasGuest(): boolean {
+    return this.#world.hasReachedFloor && this.#world.model.conversations!.guests.size > 0;
+  }
+
+  #signUpAsGuest(): void {
+    if (!this.#world.hasReachedFloor || this.unanswered > 0) return;
+
+    const code = this.#world.guestOperator.validCode;
+    if (code !== undefined) this.#send(`register|${code}|${this.account}|right`, null);
+  }
+
+  /** A request from one of the plan's special workloads, or null if it is the turn of an ordinary one. */
+  #specialLine(): string | null {
+    const { texts, plan, hasRooms, hasReachedFloor } = this.#world;
+    const stream = this.#stream;
+    const personal = this.#personalStream;
+    if (this.kind === 'certain' || !hasRooms) return null;
+
+    if (this.kind === 'wild') {
+      if (plan.departures === true && stream.chance(0.4)) return joiningLine(stream);
+      if (!personal.chance(0.2)) return null;
+      return personal.chance(0.2) ? invitedLine(personal) : personalLine(personal);
+    }
+
+    if (this.kind === 'guest' && stream.chance(0.6)) return guestLine(stream, texts);
+    if (this.kind === 'device' && this.#hasGuest && stream.chance(0.1)) return lineAboutGuest(stream, texts);
+    if (plan.timers === true && hasReachedFloor && stream.chance(0.8))
+      return timerLine(stream, this.#world, this.account);
+    if (plan.refuses === true && stream.chance(0.5)) {
+      this.#abandoningLines ??= abandoningLines(texts);
+      return this.#abandoningLines.next().value;
+    }
+    if (plan.outside === true && this.#importStream.chance(0.1))
+      return importedRoomLine(this.#importStream, texts);
+    if (plan.retention === true && stream.chance(0.5)) return retentionLine(stream, texts, this.#own);
+    return personal.chance(0.2) ? fileOrThreadLine(personal, texts, this.#own, this.#seen) : null;
+  }
+
   #ordinaryLine(): string {
-    const { texts, plan, hasVersion3, hasVersion4, hasVersion5 } = this.#world;
+    const { texts, plan, hasRooms, hasReachedFloor } = this.#world;
     const stream = this.#stream;
     if (this.kind === 'certain') return certainLine(stream, plan.certainClients, texts);
 
-    if (this.kind === 'device') {
-      if (this.#world.hasVersion8 && stream.chance(0.05)) return additionLine(stream);
-      if (hasVersion5 && stream.chance(0.3)) return version5Line(stream, texts, this.#own, this.#seen);
-      if (hasVersion4 && stream.chance(0.4)) return version4Line(stream, texts, this.#own, this.#seen);
+    if (this.kind !== 'wild') {
+      if (stream.chance(0.05)) return additionLine(stream);
+      if (stream.chance(0.3)) return moderationLine(stream, texts, this.#own, this.#seen);
+      if (stream.chance(0.4)) return messageLine(stream, texts, this.#own, this.#seen);
       return deviceLine(stream, plan.certainClients, texts, this.#own);
     }
 
     // These clients are seldom logged in, and only then can signing out have an effect.
-    if (this.#world.hasSignOuts && this.#isLoggedIn && stream.chance(0.4))
+    if (hasRooms && hasReachedFloor && this.#isLoggedIn && stream.chance(0.4))
       return signOutLine(stream, this.#world.clients);
 
-    if (hasVersion5 && stream.chance(0.2)) return loginLine(stream);
-    if (hasVersion3 && stream.chance(0.3)) return version3Line(stream);
+    if (hasRooms && stream.chance(0.2)) return loginLine(stream);
+    if (hasRooms && stream.chance(0.3)) return passwordLine(stream);
     return wildLine(stream, plan.certainClients, texts);
   }
 
   /** Sends a line that is chosen from the model's state. That is current only if no command is pending. */
   #sendGuided(): void {
-    if (this.#world.guided === undefined || this.#machine?.unanswered !== 0) return;
-    const { guided, model, texts, plan } = this.#world;
+    if (!this.#world.hasReachedFloor || this.#machine?.unanswered !== 0) return;
+    const { model, texts, plan } = this.#world;
+    const { guided } = plan;
     // With `retention`, history is small, and webhooks flood it.
     const floods = guided === 'webhooks' && plan.retention === true;
     if (floods && this.#stream.chance(0.6) && this.#tryFloodPost()) return;
@@ -292,13 +302,6 @@ export class HelloClient {
     this.#send(choose(this.#stream, model, `w${this.#number % WILD_ACCOUNTS}`, client, texts), null);
   }
 
-  #version6Line(): string {
-    const stream = this.#version6;
-    if (this.kind === 'device')
-      return version6Line(stream, this.#world.texts, this.#own, this.#seen, this.#world.hasVersion8);
-    return stream.chance(0.2) ? invitedLine(stream) : personalLine(stream);
-  }
-
   #send(line: string, deadlineMs: number | null): void {
     const invocation = this.#world.clientOracle.onRequest(this.who, line);
     this.#lastRequestId += 1;
@@ -306,6 +309,10 @@ export class HelloClient {
     this.#pendingByLine.set(line, invocation);
     this.#world.record({ kind: 'asks', who: this.who, line });
     this.#handle({ kind: 'command', requestId: this.#lastRequestId, line, deadlineMs });
+  }
+
+  get #guestChecks(): GuestChecks {
+    return this.#world.checker.reference.guests;
   }
 
   get #nowMs(): number {
@@ -416,6 +423,7 @@ export class HelloClient {
           const { from, conversation, kind } = event.message;
           if (from === this.account && /^[#d]/.test(conversation) && kind === 'text') this.#own.push(id);
           this.#seen.push(id);
+          if (this.kind === 'guest') this.#guestChecks.counts.guestLines += 1;
           this.#world.deviceOracle.shown(this.who, key, event.message);
           return;
         }
@@ -432,6 +440,7 @@ export class HelloClient {
         return;
       case 'notice': {
         const key = clientKeyOf(machine.savedState().clientId);
+        if (this.kind === 'guest') this.#guestChecks.onNotice(this.who, event.name, event.text);
         if (event.name === 'gap')
           this.#world.deviceOracle.onGapNotice(key, Number(event.text.split('|').at(-1)));
         return;
@@ -462,6 +471,12 @@ export class HelloClient {
     }
   }
 
+  #onGuestSuccess(invocation: Invocation, lines: readonly string[], text: string): void {
+    this.#guestChecks.onReply(invocation, lines, text);
+    if (invocation.line.startsWith('register|'))
+      for (const line of firstGuestLines(this.#world.texts)) this.#send(line, null);
+  }
+
   #replied({ ticket, number, line, code, lines, text }: ClientReply, machine: ClientMachine): void {
     this.#world.record({ kind: 'is-told', who: this.who, line: `${line} => ${code} ${text}` });
     const known = ticket === null ? this.#pendingByLine.get(line) : this.#pendingById.get(ticket);
@@ -473,7 +488,10 @@ export class HelloClient {
     const executed =
       number === null ? undefined : this.#world.checker.reference.byNumber.get(`${key}#${number}`);
 
-    // Queries are not in the log. Of their replies, only those of `history` and `search` are checked.
+    if (this.kind === 'guest' && code === 'ok') this.#onGuestSuccess(invocation, lines, text);
+    if (this.kind === 'guest' && line.startsWith('2')) return;
+
+    // Queries are not in the log. Of a member's, only `history` and `search` are checked.
     if (
       /^(history|search|chats|rooms|members|who|blocked|show|reactions|pins|outsiders|people)\b/.test(line)
     ) {

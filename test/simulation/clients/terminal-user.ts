@@ -6,7 +6,7 @@ import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
-import { loginLine, signOutLine, version3Line, wildLine } from './workload.ts';
+import { loginLine, signOutLine, passwordLine, wildLine } from './workload.ts';
 
 type Command = Extract<Executed, { kind: 'command' }>;
 
@@ -108,9 +108,9 @@ export class TerminalUser {
   #randomLine(): string {
     const world = this.#world;
     const stream = this.#stream;
-    if (world.hasSignOuts && stream.chance(0.1)) return signOutLine(stream, world.clients);
-    if (world.hasVersion5 && stream.chance(0.2)) return loginLine(stream);
-    if (world.hasVersion3 && stream.chance(0.3)) return version3Line(stream);
+    if (world.hasRooms && stream.chance(0.1)) return signOutLine(stream, world.clients);
+    if (world.hasRooms && stream.chance(0.2)) return loginLine(stream);
+    if (world.hasRooms && stream.chance(0.3)) return passwordLine(stream);
     return wildLine(stream, world.plan.certainClients, world.texts);
   }
 

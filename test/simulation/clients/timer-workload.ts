@@ -34,7 +34,7 @@ export function timerLine(stream: Stream, { model, texts, calendar }: World, acc
 }
 
 function changeLine(stream: Stream, timer: RefTimer, soonMs: number, text: string): string {
-  if (stream.chance(0.5)) return `later-drop|${timer.number}`;
+  if (stream.chance(0.6)) return `later-drop|${timer.number}`;
 
   const times = timer.repeat === '' ? [iso(timer.dueMs), iso(soonMs), 'now'] : REPEATS;
   return `later-change|${timer.number}|${stream.pick(times)}|${text}`;

@@ -46,6 +46,6 @@ export function floodPost(stream: Stream, state: ReferenceState, texts: Texts): 
   const oldest = [...conversations.lines.values()].find(
     (it) => it.sender === bot.index && it.kind === 'notice',
   );
-  if (oldest === undefined || !conversations.hasVersion7 || stream.chance(0.3)) return post;
+  if (oldest === undefined || stream.chance(0.3)) return post;
   return { ...post, thread: { message: messageId(oldest.id), isBroadcast: true } };
 }

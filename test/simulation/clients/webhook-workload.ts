@@ -106,7 +106,7 @@ export function richPost(
   return { ...post, text: '', parts, ticket: { account: accountIndex(uploader.index), clusterMs } };
 }
 
-/** What a program does with a webhook from version 8 of the rules on. */
+/** What a program does with a webhook. */
 export class WebhookSender {
   #lastEdit: ExternalCommand | null = null;
   /** The last posts that had a pending ID. Their outcome is ignored, as if the response had been lost. */

@@ -66,8 +66,8 @@ export const joiningLine = (stream: Stream): string =>
 
 export const LOGIN_CODES = ['a-code-that-nobody-guesses', 'another-code-like-that'];
 
-/** Requests of version 3 of the rules: password changes, login codes and invitations. */
-export function version3Line(stream: Stream): string {
+/** Password changes, login codes and invitations. */
+export function passwordLine(stream: Stream): string {
   const account = wildAccount(stream);
   const roll = stream.next();
   if (roll < 0.4) return `0|${account}123|${ONE_TIME_PASSWORD}${stream.chance(0.8) ? '|right' : ''}`;
@@ -77,7 +77,7 @@ export function version3Line(stream: Stream): string {
   return `register|${stream.chance(0.8) ? INVITATION_CODE : 'none'}|${account}|right`;
 }
 
-/** Login requests of version 5: app passwords, single sign-on and emailed links. */
+/** Logins by app passwords, single sign-on and emailed links. */
 export function loginLine(stream: Stream): string {
   const account = wildAccount(stream);
   const roll = stream.next();
@@ -89,7 +89,7 @@ export function loginLine(stream: Stream): string {
   return 'mail|';
 }
 
-/** A request of version 10, which spares or signs out some of the clients of shared accounts. */
+/** A request that spares or signs out some of the clients of shared accounts. */
 export function signOutLine(
   stream: Stream,
   clients: readonly { readonly sharedId: string | null }[],
@@ -137,10 +137,10 @@ const BROWSER = `push|https://push.example/1|B${'A'.repeat(86)}|${'A'.repeat(22)
 const EMOJI = ['👍', '🎉', '❤️'];
 
 /**
- * Requests of version 4: replies, reactions, pins, room settings and profiles. `seen`: IDs of the lines that
+ * Replies, reactions, pins, room settings and profiles. `seen`: IDs of the lines that
  * the device received.
  */
-export function version4Line(
+export function messageLine(
   stream: Stream,
   texts: Texts,
   own: readonly number[],
@@ -179,8 +179,8 @@ export function version4Line(
   ]);
 }
 
-/** Requests of version 5: write permissions, moderation, stars and group conversations. */
-export function version5Line(
+/** Write permissions, moderation, stars and group conversations. */
+export function moderationLine(
   stream: Stream,
   texts: Texts,
   own: readonly number[],
@@ -242,9 +242,7 @@ export const PICTURE = 'ffff';
 const somePicture = (stream: Stream): string => PICTURE.padEnd(31, '0') + stream.below(8);
 export const USER_CODES = ['AnInvitationOfAUser', 'AnotherInvitationOfAUser'];
 
-/**
- * What any account does from version 6 of the rules on. Wild accounts are also banned and deleted meanwhile.
- */
+/** Pictures, invitations, marks and profiles. Wild accounts are also banned and deleted meanwhile. */
 export function personalLine(stream: Stream): string {
   const roll = stream.next();
   if (roll < 0.3)
@@ -259,13 +257,12 @@ export function personalLine(stream: Stream): string {
 export const invitedLine = (stream: Stream): string =>
   `register|${stream.pick(USER_CODES)}|${wildAccount(stream)}|right`;
 
-/** Requests of a device in version 6. `own` and `seen` are as for `version4Line`. */
-export function version6Line(
+/** Several files, threads and display names. `own` and `seen` are as for `messageLine`. */
+export function fileOrThreadLine(
   stream: Stream,
   texts: Texts,
   own: readonly number[],
   seen: readonly number[],
-  mayFollow: boolean,
 ): string {
   const room = stream.pick(['#hall', '#den', '#hall', '#den', '#Höhle']);
   const line = seen.length === 0 ? 'none' : stream.pick(seen.slice(-8));
@@ -279,7 +276,7 @@ export function version6Line(
     return `files|${to}|${[...ids, ...(stream.chance(0.1) ? ids : [])].join()}|${texts.next()}`;
   }
   if (roll < 0.4) return `comment|${line}|${texts.next()}`;
-  const threadCommand = mayFollow && roll >= 0.45 ? 'follow' : 'mute';
+  const threadCommand = roll >= 0.45 ? 'follow' : 'mute';
   if (roll < 0.5) return `${threadCommand}|${line}|${stream.pick(['yes', 'yes', 'no'])}`;
   // `Hall` collides with the name of a room, and `Dén` gets the name `#den` unless that is taken.
   if (roll < 0.65) return `room|${room}|display|${stream.pick(['Höhle', 'Höhle', 'HÖHLE', 'Hall', ''])}`;
@@ -288,7 +285,7 @@ export function version6Line(
   return personalLine(stream);
 }
 
-/** A device adds the other devices' account or a shared one to a room, as version 8 allows. */
+/** A device adds the other devices' account or a shared one to a room. */
 export const additionLine = (stream: Stream): string =>
   `add|${stream.pick(['#hall', '#den'])}|${stream.chance(0.7) ? deviceAccount(stream.below(2)) : wildAccount(stream)}`;
 

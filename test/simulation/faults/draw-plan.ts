@@ -1,4 +1,6 @@
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
+import { NEXT } from '../../support/next-rules.ts';
 import { ABILITIES } from '../world/abilities.ts';
 import { Dice, type Stream } from '../world/dice.ts';
 import { drawSettings, NEVER, type WorldSettings } from '../world/settings.ts';
@@ -33,15 +35,14 @@ const SINGLE_NODE_SHARE = 0.06;
 /** The share of runs that have a theme: a few kinds of faults on an otherwise reliable network. */
 const THEMED_SHARE = 0.4;
 
-/**
- * Some runs with rooms use an older version of the rules for a while, or to their end. Each version gets its
- * share of the runs that the rows above it have left.
- */
-const OLDER_VERSIONS = [
-  { version: 6, share: 0.3 },
-  { version: 7, share: 0.4 },
-  { version: 8, share: 0.35 },
-];
+/** The share of runs with rooms that start with the next release. Most do while it has real new rules. */
+const BORN_UPGRADED_SHARE = NEXT > FLOOR ? 0.6 : 0.1;
+
+/** The share of the other runs with rooms that get a rolling upgrade. */
+const UPGRADED_LATER_SHARE = 0.2;
+
+/** The share of runs with a guest, among those of the themes that allow one. */
+const GUEST_SHARE = 0.6;
 
 const THEMES_OF_SEVERAL = THEMES.filter(({ nodes, inRuns }) => nodes === undefined && inRuns === undefined);
 
@@ -155,13 +156,10 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
     thinkMs: stream.pick(theme.thinkMs),
     spares: theme.spares ?? plan.spares,
     people: theme.people ?? plan.people,
-    ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices), everyday: true as const }),
+    ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices) }),
     ...(theme.devices !== undefined && theme.guided === undefined && !plan.timers && { outside: true }),
-    ...(theme.devices !== undefined &&
-      !theme.refuses &&
-      !plan.timers &&
-      drawLateUpgrade(dice.of('version 6'), plan.forMs)),
-    ...(theme.devices !== undefined && { signOuts: true }),
+    ...(theme.devices !== undefined && !plan.timers && drawUpgrade(dice.of('upgrade'), plan.forMs)),
+    ...(theme.allowsGuest && dice.of('guest').chance(GUEST_SHARE) && { hasGuest: true }),
     ...(theme.retention && { retention: true }),
     ...(theme.refuses && { refuses: true }),
     ...(theme.departures && { departures: true, wildClients: 2 }),
@@ -190,13 +188,9 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
   };
 }
 
-/** The upgrade time may be up to 30% past the end of the faults. The cluster then keeps its version. */
-function drawLateUpgrade(stream: Stream, forMs: number): Pick<Plan, 'lateUpgrade'> {
-  const older = OLDER_VERSIONS.find(({ share }) => stream.chance(share));
-  if (older === undefined) return {};
-
-  const afterMs = stream.below(Math.round(1.3 * forMs));
-  return { lateUpgrade: { fromVersion: older.version, afterMs } };
+function drawUpgrade(stream: Stream, forMs: number): Pick<Plan, 'upgrade'> {
+  if (stream.chance(BORN_UPGRADED_SHARE)) return { upgrade: 'at-birth' };
+  return stream.chance(UPGRADED_LATER_SHARE) ? { upgrade: { afterMs: stream.below(forMs) } } : {};
 }
 
 export function nodeIds(count: number): readonly NodeId[] {

@@ -338,15 +338,17 @@ export interface Plan {
   /** Machines that may join. */
   readonly spares: number;
   /**
-   * The number of device clients. If set, the cluster is upgraded right away to a version with rooms, and
-   * then they start.
+   * The number of device clients, which use rooms. Such a run also has an `AccountOperator`, and its shared
+   * accounts use all kinds of logins.
    */
   readonly devices?: number;
+  /** Whether an operator invites a guest, who has one further device. Sign-up then needs an invitation. */
+  readonly hasGuest?: true;
   /**
-   * If set, that upgrade ends at `fromVersion` of the rules, and a second one to the newest version begins
-   * after `afterMs`. If the faults end first, the cluster stays on `fromVersion`.
+   * When the cluster is upgraded to the next release, apart from any fault `roll`. `at-birth`: its nodes
+   * start with that release.
    */
-  readonly lateUpgrade?: { readonly fromVersion: number; readonly afterMs: number };
+  readonly upgrade?: 'at-birth' | { readonly afterMs: number };
   /** Whether history is small, and devices often send and pin messages with several files. */
   readonly retention?: true;
   /**
@@ -354,11 +356,7 @@ export interface Plan {
    * has a `CleanupOperator`.
    */
   readonly refuses?: true;
-  /** Whether devices also reply, react, pin, and change rooms and profiles. */
-  readonly everyday?: true;
-  /** Whether the users of shared accounts sign out clients, under version 10. */
-  readonly signOuts?: true;
-  /** Whether devices set, change and cancel timers, under version 11. Days then pass quickly. */
+  /** Whether devices set, change and cancel timers. Days then pass quickly. */
   readonly timers?: true;
   /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */
   readonly outside?: true;

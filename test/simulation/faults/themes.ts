@@ -81,8 +81,10 @@ export interface Theme {
   readonly nodes?: 1 | 3 | 5;
   /** The number of terminal users. They never retry, so a wrong reply cannot be masked. */
   readonly people?: number;
-  /** Choices for the number of device clients. The cluster is upgraded to rooms, history and devices. */
+  /** Choices for the number of device clients, which use rooms. */
   readonly devices?: readonly number[];
+  /** See `Plan.hasGuest`. Needs `devices`, and a workload that can do without open sign-up. */
+  readonly allowsGuest?: true;
   /** Nodes keep nearly all messages in history files. */
   readonly historyFiles?: true;
   /** See `Plan.departures`. Needs `devices`. */
@@ -190,6 +192,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: often,
     thinkMs: BUSY,
     devices: [3, 5],
+    allowsGuest: true,
     inRuns: 0.25,
   },
   {
@@ -369,6 +372,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: often,
     thinkMs: BUSY,
     devices: [3, 5],
+    allowsGuest: true,
     historyFiles: true,
     inRuns: 0.05,
   },
@@ -486,6 +490,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: often,
     thinkMs: BUSY,
     devices: [3],
+    allowsGuest: true,
     retention: true,
     inRuns: 0.01,
   },
@@ -496,6 +501,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: often,
     thinkMs: BUSY,
     devices: [3],
+    allowsGuest: true,
     retention: true,
     refuses: true,
     storedMessages: [16, 32],

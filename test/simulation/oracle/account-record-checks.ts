@@ -9,7 +9,7 @@ const CHECKED =
 
 /**
  * Checks the records of accounts that the reference model leaves to the machine: pictures, marks in
- * Activity, and users' invitations. They exist from version 6 of the rules.
+ * Activity, and users' invitations.
  */
 export class AccountRecordChecks {
   /** How often each feature was used successfully. */
@@ -33,7 +33,7 @@ export class AccountRecordChecks {
   }
 
   #check(): void {
-    const [people, files] = [this.#machine.people()!, this.#machine.files()!];
+    const [people, files] = [this.#machine.people(), this.#machine.files()];
 
     const everybody = Array.from(this.#machine.exportViews().people(), ({ account }) => people.at(account)!);
     for (const { account, name, activityMarks } of everybody) {
@@ -67,7 +67,7 @@ export class AccountRecordChecks {
   }
 }
 
-/** The feature of version 6 or later that a command uses, or null. */
+/** The counted feature that a command uses, or null. */
 function featureOf(body: CommandBody): string | null {
   if (body.kind === 'administer') return `admin-${body.action.kind}`;
   if (body.kind === 'edit-post') return body.kind;

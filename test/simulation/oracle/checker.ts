@@ -11,7 +11,6 @@ import type { NodeRecord } from '../invariants/node-record.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import type { NodeProcess } from '../world/node-process.ts';
-import { NEXT_RELEASE } from '../world/releases.ts';
 import type { World } from '../world/world.ts';
 import { LogSessions } from './driver/log-sessions.ts';
 import { RareEventCounter } from './rare-event-counter.ts';
@@ -47,10 +46,7 @@ export class Checker {
 
   constructor(world: World) {
     this.#world = world;
-    this.reference = new ReferenceLog(
-      world.nextRelease === NEXT_RELEASE ? 'made-up' : 'rooms',
-      () => world.calendar.nowMs,
-    );
+    this.reference = new ReferenceLog(() => world.calendar.nowMs);
     const limits = { ...world.settings.raft, segmentBytes: world.settings.segmentBytes };
     this.history = new History(world.allIds, limits, (entry) => {
       if (entry.kind === 'version') this.#assertReadByAll(entry);

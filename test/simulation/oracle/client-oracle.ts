@@ -29,6 +29,7 @@ export interface Answer {
 /** Reply codes that guarantee that the command never appears in the log. */
 const NOT_DONE: ReadonlySet<string> = new Set(['unavailable', 'busy']);
 const IN_DOUBT: ReadonlySet<string> = new Set(['unknown', 'expired', 'replaced', 'kept']);
+const LOGIN_NEEDED = 'Please create or login your account first';
 
 /**
  * Checks the clients' requests and replies for linearizability, with the log as the witness. Each reply
@@ -135,6 +136,8 @@ export class ClientOracle {
     for (let index = names.length - 1; index >= 0; index -= 1) {
       const version = names[index]!;
       if (listReply(version.names, pattern) === reply) return;
+      // While the chat has guests, the list needs a login.
+      if (version.hasGuests && reply === LOGIN_NEEDED) return;
       // Older versions had been replaced before the request was sent.
       if (version.ordinal <= invocation.floor) break;
     }

@@ -1,3 +1,4 @@
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import type { Effect } from '../../../src/raft/core/effect.ts';
 import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
 import type { RecoveredLog } from '../../../src/raft/storage/stores.ts';
@@ -17,7 +18,7 @@ export class RareEventCounter {
     added: 0,
     promoted: 0,
     removed: 0,
-    /** How often a node applied a raise of the version. */
+    /** How often a node applied a raise of the version above the floor. */
     raised: 0,
     /** How often a node found that the leader's process was gone. */
     hints: 0,
@@ -148,7 +149,7 @@ export class RareEventCounter {
         counts.removed += 1;
         return;
       case 'version-raised':
-        counts.raised += 1;
+        if (event.behaviour > FLOOR) counts.raised += 1;
         return;
       case 'disk-room':
         if (event.room === 'short') counts.short += 1;

@@ -94,6 +94,8 @@ export function applyOperatorCommand(
   if (command.kind === 'require-sso') state.isSsoRequired = command.required === 'on';
   if (command.kind === 'add') state.addAccount(command.name, command.passwordHash);
   if (command.kind === 'add-bot') addBot(state, command);
+  if (command.kind === 'invite' && command.guestRoom !== undefined)
+    conversations.guestInvitations.set(command.key, conversations.roomCalled(command.guestRoom)!);
   if (command.kind === 'login') {
     const { days } = command.issuer === '' ? state.provider : command;
     state.provider = { isOn: command.login === 'on', days };

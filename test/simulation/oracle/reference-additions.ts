@@ -2,8 +2,18 @@
 
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ReferenceConversations, RefRoom } from './reference-conversations.ts';
+import { admissionWord } from './reference-guests.ts';
 import { additionOf } from './reference-opening.ts';
-import { addRoomLine, done, enter, invite, isBlockedBy, membersOf, refused } from './reference-rooms.ts';
+import {
+  addRoomLine,
+  announceIfGuest,
+  done,
+  enter,
+  invite,
+  isBlockedBy,
+  membersOf,
+  refused,
+} from './reference-rooms.ts';
 import type { RefAccount } from './reference-state.ts';
 
 const MAX_UNOPENED = 10;
@@ -30,8 +40,10 @@ export function add(
     additions.length >= roomsOfAccount;
   if (mustAccept) return invite(conversations, room, sender, person);
 
+  const word = admissionWord(conversations, 'added', room, person);
   const joined = enter(conversations, room, person, sender);
   Object.assign(room.memberships.get(person.index)!, { addition: { by: sender.index, isOpened: false } });
   addRoomLine(conversations, room, sender, 'room', `added ${person.name} to the room`);
-  return done('added', room.name, person.name, joined);
+  announceIfGuest(conversations, room, person, sender);
+  return done(word, room.name, person.name, joined);
 }

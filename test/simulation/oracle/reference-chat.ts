@@ -7,6 +7,7 @@ import { mailOf } from '../../chat/mail-of.ts';
 import { isSpaceRefusal } from './full-chat-checks.ts';
 import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody, versionOf } from './known-commands.ts';
 import { applySeen } from './reference-crossing.ts';
+import { isOnlyForMembers } from './reference-guests.ts';
 import { hello } from './reference-hello.ts';
 import { importLines, importPeople, revokeImported, undoImport } from './reference-import.ts';
 import { arrive, devicesOf, pushMailbox, receive } from './reference-mailboxes.ts';
@@ -32,7 +33,16 @@ import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
 import { hidePrivateRoom, executeRanks } from './reference-ranks.ts';
 import { executeRoomCommand } from './reference-room-commands.ts';
-import { depart, endPairs, storeFullRefusal, leaveAllRooms, voidInvitations } from './reference-rooms.ts';
+import {
+  admitIfGuest,
+  depart,
+  endLapsedGuestInvitations,
+  endPairs,
+  refused,
+  storeFullRefusal,
+  leaveAllRooms,
+  voidInvitations,
+} from './reference-rooms.ts';
 import { clientOf, connectionAt, endConnection, endSession, logIn, loginOf } from './reference-sessions.ts';
 import { ReferenceState, type RefAccount, type RefConnection } from './reference-state.ts';
 import { ReferenceConversations } from './reference-conversations.ts';
@@ -153,6 +163,8 @@ export class ReferenceChat {
     const result = isNodeCommand(body)
       ? this.#applyNodeCommand(conversations, body)
       : this.#applyToConnection(node, command);
+
+    endLapsedGuestInvitations(conversations);
 
     // A new status replaces a void invitation.
     for (const { voided, memberships } of conversations.rooms)
@@ -304,13 +316,17 @@ export class ReferenceChat {
 
   #carryOut(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
     const { state } = this;
-    if (!isKnown(body) || isSpaceRefusal(this.#machineResult)) return this.#machineResult;
-    if (isNodeCommand(body)) throw new Error(`nobody on a connection can ${body.kind}`);
     const here = state.connections.get(`${node}/${number}`);
+    const isGuest = state.conversations?.guests.has(loginOf(state, here) ?? 0) === true;
+    if (isSpaceRefusal(this.#machineResult)) return this.#machineResult;
+    if (isGuest && isOnlyForMembers(body)) return refused('not-for-guests', '');
+    if (!isKnown(body)) return this.#machineResult;
+    if (isNodeCommand(body)) throw new Error(`nobody on a connection can ${body.kind}`);
+
     switch (body.kind) {
       case 'create':
       case 'register':
-        return this.#refusal ?? this.#create(connectionAt(state, node, number), body.name, body.passwordHash);
+        return this.#refusal ?? this.#create(connectionAt(state, node, number), body);
       case 'login': {
         const account = state.accountWithId(body.id);
         if (account === undefined) return { kind: 'not-recognized', id: body.id };
@@ -434,12 +450,15 @@ export class ReferenceChat {
     }
   }
 
-  #create(at: RefConnection, name: string, passwordHash: string | null): ChatResult {
+  #create(at: RefConnection, body: Of<'create' | 'register'>): ChatResult {
     const { state } = this;
+    const { name, passwordHash } = body;
     const refusal = state.creationRefusal(name);
     if (refusal !== null) return refusal;
-    const { index } = state.addAccount(name, passwordHash);
-    logIn(state, at, index);
+
+    const account = state.addAccount(name, passwordHash);
+    logIn(state, at, account.index);
+    if (body.kind === 'register') admitIfGuest(state.conversations!, account, body.invitation);
     return { kind: 'created', name };
   }
 

@@ -138,6 +138,10 @@ export class ReferenceConversations {
    * lasts.
    */
   readonly blocks = new Map<number, readonly RefBlock[]>();
+  /** The accounts that are guests. */
+  readonly guests = new Set<number>();
+  /** By its key, the room of each invitation that creates a guest. */
+  readonly guestInvitations = new Map<string, RefRoom>();
   /** Whether version 4 of the rules is in force. */
   hasVersion4 = false;
   /** Whether version 5 of the rules is in force. */

@@ -1,6 +1,7 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, decodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { CommandBody, ChatCommand } from '../../../src/chat/commands/index.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { CommittedCommand } from '../../../src/base/ordered-log.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
@@ -8,13 +9,17 @@ import { forEachCommand } from '../../../src/raft/driver/command-batch.ts';
 import { ENDED, decodeIncarnation } from '../../../src/raft/driver/incarnation-payload.ts';
 import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import { decodeVersions } from '../../../src/raft/driver/versions.ts';
+import { NEXT } from '../../support/next-rules.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
-import { ALL_FORMATS, byRulesOf, NEXT_RELEASE, RELEASE_WITH_ROOMS } from '../world/releases.ts';
+import { ALL_FORMATS, byRulesOf, NEXT_RELEASE } from '../world/releases.ts';
+import { NOTHING_BELOW_THE_FLOOR } from './floor-check.ts';
 import { checkNothingIsLost, isSpaceRefusal } from './full-chat-checks.ts';
+import { GuestChecks } from './guest-checks.ts';
 import { ReferenceChat } from './reference-chat.ts';
 import { ImportAndEmailChecks } from './import-and-email-checks.ts';
 import { firstTextOf } from './reference-reply.ts';
+import { loginOf } from './reference-sessions.ts';
 import { sameResult } from './same-result.ts';
 import { checkRoles } from './reference-administrators.ts';
 import { AccountRecordChecks } from './account-record-checks.ts';
@@ -66,6 +71,7 @@ export interface NamesFrom {
   readonly invitations: readonly { readonly key: string; readonly untilMs: number }[];
   /** Ban reasons, by account ID. */
   readonly bans: ReadonlyMap<string, string>;
+  readonly hasGuests: boolean;
 }
 
 /**
@@ -86,7 +92,7 @@ export class ReferenceLog {
   /** How often an account with each name was created. */
   readonly creations = new Map<string, number>();
   readonly names: NamesFrom[] = [
-    { ordinal: 0, names: [], registration: 'open', invitations: [], bans: new Map() },
+    { ordinal: 0, names: [], registration: 'open', invitations: [], bans: new Map(), hasGuests: false },
   ];
   chat: ReferenceChat | null = null;
   behaviour = 1;
@@ -97,16 +103,10 @@ export class ReferenceLog {
   readonly importAndEmail: ImportAndEmailChecks;
   readonly accountRecords: AccountRecordChecks;
   readonly #timerChecks: TimerChecks;
-  readonly #second: 'rooms' | 'made-up';
-  readonly #machine: ChatMachine;
+  readonly guests = new GuestChecks();
+  readonly #machine = new ChatMachine(NEXT_RELEASE);
 
-  /**
-   * `second`: whether version 2 of the rules is the real one with rooms, or a made-up one that tests
-   * upgrades.
-   */
-  constructor(second: 'rooms' | 'made-up', trueTimeMs: () => number) {
-    this.#second = second;
-    this.#machine = new ChatMachine(second === 'rooms' ? RELEASE_WITH_ROOMS : NEXT_RELEASE);
+  constructor(trueTimeMs: () => number) {
     this.importAndEmail = new ImportAndEmailChecks(this.#machine);
     this.accountRecords = new AccountRecordChecks(this.#machine);
     this.#timerChecks = new TimerChecks(this.#machine, trueTimeMs);
@@ -159,7 +159,7 @@ export class ReferenceLog {
     const { behaviour } = decodeVersions(entry.payload);
     if (behaviour <= this.behaviour) return;
     this.behaviour = behaviour;
-    if (this.#second === 'rooms') this.chat?.upgradeTo(behaviour);
+    this.chat?.upgradeTo(Math.min(behaviour, NEXT));
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;
     this.executed.push({
@@ -226,6 +226,15 @@ export class ReferenceLog {
   /** Applies a command to the machine and the model, and checks that their results agree. */
   #apply(committed: CommittedCommand, command: ChatCommand | null): ChatResult {
     const { index, node, clusterTimeMs } = committed;
+    // A direct command is null here. It goes to the log without the chat's service, and decides nothing.
+    if (command !== null && this.behaviour < FLOOR)
+      throw new BrokenInvariant(
+        NOTHING_BELOW_THE_FLOOR,
+        `entry ${index}: ${JSON.stringify(command.body)} of ${node} is decided under version ${this.behaviour}`,
+      );
+
+    const state = this.chat?.state;
+    const login = state ? loginOf(state, state.connections.get(`${node}/${command?.connection}`)) : null;
     const checkResult =
       command?.connection === 0 ? this.importAndEmail.before(command.body, this.ordinal + 1) : null;
     const { nextMessageId } = this.#machine;
@@ -240,8 +249,11 @@ export class ReferenceLog {
 
     const expected = this.#applyToModel(node, command, clusterTimeMs, machineResult);
     checkResult?.(machineResult);
-    if (this.chat !== null) this.importAndEmail.afterCommand(this.chat.state);
-    if (command !== null && this.behaviour > 5) this.accountRecords.after(command.body, machineResult);
+    if (state && command !== null) {
+      this.importAndEmail.afterCommand(state);
+      this.accountRecords.after(command.body, machineResult);
+      this.guests.afterCommand(state, this.ordinal + 1, login, expected);
+    }
     if (command?.body.kind === 'operate' && this.chat !== null) checkRoles(this.chat.state, this.#machine);
     if (!sameResult(expected, machineResult))
       throw new BrokenInvariant(
@@ -260,7 +272,7 @@ export class ReferenceLog {
     machineResult: ChatResult,
   ): ChatResult {
     if (command === null || this.chat === null) return { kind: 'unreadable' };
-    const body = this.#second === 'rooms' ? command.body : byRulesOf(this.behaviour, command.body);
+    const body = byRulesOf(this.behaviour, command.body);
     return this.chat.apply(node, { ...command, body }, atMs, machineResult);
   }
 
@@ -350,13 +362,14 @@ export class ReferenceLog {
 function accessState(machine: ChatMachine, names: readonly string[]): Omit<NamesFrom, 'ordinal' | 'names'> {
   const people = machine.people();
   const bans = names.flatMap((name) => {
-    const ban = people?.byName(name)?.ban ?? null;
+    const ban = people.byName(name)?.ban ?? null;
     return ban === null ? [] : [[`${name}123`, ban] as const];
   });
   return {
-    registration: people?.registration ?? 'open',
-    invitations: people?.invitations ?? [],
+    registration: people.registration,
+    invitations: people.invitations,
     bans: new Map(bans),
+    hasGuests: machine.conversations().hasGuests,
   };
 }
 

@@ -1,6 +1,7 @@
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
+import { knownAccountCalled } from './reference-guests.ts';
 import { messageFor, nameFor, otherSide } from './reference-reading.ts';
 import { isBlockedBy, storeFullRefusal, sendToRoom, writeRefusal } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
@@ -148,7 +149,7 @@ function notice(
     const { id, wallTimeMs } = conversations.add(room, line);
     return done('noticed', room.name, id, wallTimeMs);
   }
-  const person = state.accountCalled(to);
+  const person = knownAccountCalled(state, conversations, sender.index, to);
   if (person === undefined) return refused('no-person', to);
   if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
   if (isBlockedBy(conversations, person.index, sender.index)) return refused('blocked-by', person.name);
@@ -168,7 +169,7 @@ function sendFile(
 ): ChatResult {
   if (machineResult.kind === 'refused' && machineResult.why.startsWith('file')) return machineResult;
   if (to.startsWith('#')) return sendToRoom(conversations, sender, to, plainText(text));
-  const recipient = state.accountCalled(to);
+  const recipient = knownAccountCalled(state, conversations, sender.index, to);
   return recipient === undefined
     ? { kind: 'no-recipient', to }
     : sendDirect(state, conversations, sender, recipient, 0, plainText(text));
@@ -196,7 +197,7 @@ function sendFiles(
     if (result.kind === 'done') for (const it of more) sendToRoom(conversations, sender, to, it);
     return result;
   }
-  const recipient = state.accountCalled(to);
+  const recipient = knownAccountCalled(state, conversations, sender.index, to);
   return recipient === undefined
     ? { kind: 'no-recipient', to }
     : sendDirect(state, conversations, sender, recipient, 0, text, more);

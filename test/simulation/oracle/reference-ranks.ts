@@ -1,8 +1,10 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { refused } from './reference-accounts.ts';
+import { knowsRoom } from './reference-guests.ts';
 import { noteReader } from './reference-reading.ts';
 import {
+  announceIfGuest,
   done,
   endInvitation,
   enter,
@@ -35,7 +37,7 @@ export function hidePrivateRoom(
   const fields = ('target' in body ? body.target : body) as Record<string, string | undefined>;
   const name = fields['room'] ?? fields['to'] ?? fields['conversation'];
   const room = name === undefined ? undefined : conversations.roomCalled(name);
-  if (name === undefined || room?.entry === 'open' || room?.memberships.has(account) === true) return result;
+  if (name === undefined || (room !== undefined && knowsRoom(conversations, account, room))) return result;
   return refused('no-room', name);
 }
 
@@ -169,6 +171,8 @@ function rank(
     if (room.owner === person.index) return refused('owns-the-room', person.name);
     if (wanted !== 'member' && conversations.isPassedOver(person.index))
       return refused('is-deactivated', person.name);
+    if (wanted === 'operator' && conversations.guests.has(person.index))
+      return refused('is-guest', person.name);
 
     const action = `made-${wanted}`;
     const announce = (words: string): ChatResult =>
@@ -245,6 +249,13 @@ function openGroupConversation(
   );
   const [first] = others;
   if (known === undefined && missing.length === 1) return refused('blocked-by', first!.name);
+
+  // The conversation must not introduce a guest to anybody.
+  const guest = people.find(({ index }) => conversations.guests.has(index));
+  const hasCommonRoom = conversations.rooms.some(
+    (it) => it.of === null && of.every((account) => it.memberships.get(account)?.kind === 'member'),
+  );
+  if (guest !== undefined && missing.length > 0 && !hasCommonRoom) return refused('guest-apart', guest.name);
   if (machineResult.kind === 'refused') return machineResult;
 
   const number = conversations.all.length + 1;
@@ -253,6 +264,7 @@ function openGroupConversation(
   const room = known ?? newRoom(conversations, { name, entry: 'invited', shows: 'all', owner: 0, of });
   room.begunBy ??= sender.index;
   const lines = missing.map((person) => enter(conversations, room, person, sender));
+  for (const person of missing) announceIfGuest(conversations, room, person, sender);
   // All participants are members from the first line on.
   for (const { index } of missing) {
     const membership = room.memberships.get(index);

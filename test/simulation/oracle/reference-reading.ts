@@ -8,6 +8,7 @@ import type {
 } from '../../../src/chat/views/conversation-types.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ReferenceState } from './reference-state.ts';
+import { knownAccountCalled } from './reference-guests.ts';
 import { clientOf } from './reference-sessions.ts';
 import type {
   RefConversation,
@@ -136,7 +137,7 @@ export function conversationCalled(
     if (room === undefined) return 'no-room';
     return room.memberships.get(account)?.kind === 'member' ? room : 'not-a-member';
   }
-  const person = state.accountCalled(name);
+  const person = knownAccountCalled(state, conversations, account, name);
   if (person !== undefined) return conversations.pairOf(account, person.index) ?? 'no-conversation';
   const gone = conversations.all.find(
     (it) =>

@@ -2,6 +2,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { add } from './reference-additions.ts';
+import { knows } from './reference-guests.ts';
 import { takeBack } from './reference-mailboxes.ts';
 import { conversationCalled, knowsOf, messageFor, otherSide } from './reference-reading.ts';
 import {
@@ -242,6 +243,9 @@ function block(
 ): ChatResult {
   const person = state.accountCalled(name);
   if (person === undefined) return refused('no-person', name);
+  // A guest can lift the block of somebody whom they no longer know.
+  const isBlocked = isBlockedBy(conversations, sender.index, person.index);
+  if (!isBlocked && !knows(conversations, sender.index, person.index)) return refused('no-person', name);
   if (person === sender) return refused('not-yourself', person.name);
   const now = state.messages.length;
   // Blocks of deleted accounts end here, because such an account cannot be named in `unblock`.

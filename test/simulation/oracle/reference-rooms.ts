@@ -3,6 +3,7 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
+import { admissionWord, hasGuests } from './reference-guests.ts';
 import { noteReader } from './reference-reading.ts';
 import type { RefLine, RefMembership, RefRoom, ReferenceConversations } from './reference-conversations.ts';
 import { additionOf } from './reference-opening.ts';
@@ -134,6 +135,16 @@ export function voidInvitations(conversations: ReferenceConversations, inviter: 
       room.voided.set(invitee, inviter);
 }
 
+/** Only a room operator may admit a guest, so such an invitation ends with its sender's rank. */
+export function endLapsedGuestInvitations(conversations: ReferenceConversations): void {
+  for (const guest of conversations.guests) {
+    for (const room of conversations.rooms) {
+      const it = room.memberships.get(guest);
+      if (it?.kind === 'invited' && !isOperatorOf(room, it.by!)) endInvitation(conversations, room, guest);
+    }
+  }
+}
+
 /** Whether the room has space for another invited, removed or banned user. Void invitations give way. */
 export function hasSpaceForOutsider({ limits }: ReferenceConversations, room: RefRoom): boolean {
   const outsiders = room.memberships.size - membersOf(room).length;
@@ -242,6 +253,7 @@ export function asOwner(
     if (room.memberships.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
     if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
     if (conversations.isPassedOver(person.index)) return refused('is-deactivated', person.name);
+    if (conversations.guests.has(person.index)) return refused('is-guest', person.name);
     return then(room, person);
   });
 }
@@ -341,11 +353,35 @@ export function enter(
   return line;
 }
 
+/** Adds the line that follows each join of a guest. */
+export function announceIfGuest(
+  conversations: ReferenceConversations,
+  room: RefRoom,
+  who: RefAccount,
+  addedBy = who,
+): void {
+  if (conversations.guests.has(who.index))
+    addRoomLine(conversations, room, who, 'room', 'is here as a guest', addedBy.index);
+}
+
+/** If the new account has signed up with an invitation for a guest, it becomes one, and joins that room. */
+export function admitIfGuest(conversations: ReferenceConversations, who: RefAccount, key: string): void {
+  const room = conversations.guestInvitations.get(key);
+  if (room === undefined) return;
+
+  conversations.guests.add(who.index);
+  enter(conversations, room, who);
+  announceIfGuest(conversations, room, who);
+}
+
 export function join(conversations: ReferenceConversations, sender: RefAccount, name: string): ChatResult {
   const room = conversations.roomCalled(name);
   if (room === undefined) return refused('no-room', name);
   const membership = room.memberships.get(sender.index)?.kind;
-  if (membership === 'member') return done('joined', room.name, '', null);
+  const word = hasGuests(conversations, room) ? 'joined-with-guests' : 'joined';
+  if (membership === 'member') return done(word, room.name, '', null);
+  if (membership !== 'invited' && conversations.guests.has(sender.index))
+    return refused('not-invited', room.name);
   if (membership === 'banned') return refused('banned-from', room.name);
 
   const isParticipant = room.of?.includes(sender.index) === true;
@@ -354,15 +390,17 @@ export function join(conversations: ReferenceConversations, sender: RefAccount, 
   if (!isWelcome) return refused('not-invited', room.name);
   const limit = conversations.limits.roomMembers;
   if (room.of === null && membersOf(room).length >= limit) return refused('room-full', room.name, limit);
-  return (
-    (room.of === null ? tooManyRooms(conversations, sender, room.name) : null) ??
-    done('joined', room.name, '', enter(conversations, room, sender))
-  );
+  const crowded = room.of === null ? tooManyRooms(conversations, sender, room.name) : null;
+  if (crowded !== null) return crowded;
+
+  const joined = enter(conversations, room, sender);
+  announceIfGuest(conversations, room, sender);
+  return done(word, room.name, '', joined);
 }
 
 /**
  * An owner's room passes to the longest-serving room operator, or else member. Deactivated and deleted
- * members come last. A room ends with its last member.
+ * members come last, and a room with only guests has no owner. A room ends with its last member.
  */
 export function leaveRoom(
   conversations: ReferenceConversations,
@@ -381,14 +419,15 @@ export function leaveRoom(
   const bots = conversations.hooks.in(room);
   const byAge = membersOf(room)
     .filter(({ account }) => !bots.some(({ bot }) => bot.index === account))
+    .filter(({ account }) => !conversations.guests.has(account))
     .sort((a, b) => a.since - b.since);
   const users = byAge.filter(({ account }) => conversations.departing?.has(account) !== true);
   const active = users.filter(({ account }) => !conversations.isPassedOver(account));
   const heir = active.find(({ rank }) => rank === 'operator') ?? active[0] ?? users[0] ?? byAge[0];
-  if (heir === undefined) {
+  if (heir === undefined && !hasGuests(conversations, room)) {
     for (const hook of bots) if (hook.bot !== who) conversations.hooks.leave(hook, room);
     conversations.close(room, who.index, lineCount, cause === 'deleted');
-  } else if (room.owner === who.index) room.owner = heir.account;
+  } else if (room.owner === who.index) room.owner = heir?.account ?? 0;
   return line;
 }
 
@@ -408,6 +447,8 @@ export function withInvitee(
   if (membership === 'member') return refused('member-already', person.name);
   if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
   if (conversations.isPassedOver(person.index)) return refused('is-deactivated', person.name);
+  if (conversations.guests.has(person.index) && !isOperatorOf(room, sender.index))
+    return refused('operators-admit', person.name);
   if (membership === 'banned') return refused('banned-there', person.name);
   if (isBlockedBy(conversations, person.index, sender.index)) return refused('blocked-by', person.name);
   return then(person);
@@ -433,9 +474,10 @@ export function invite(
   });
 
   // Only a first invitation is announced to the invitee, in their direct conversation.
-  if (membership === 'invited') return done('invited', room.name, person.name, null);
+  const word = admissionWord(conversations, 'invited', room, person);
+  if (membership === 'invited') return done(word, room.name, person.name, null);
   const pair =
     conversations.pairOf(sender.index, person.index) ?? conversations.openPair(sender.index, person.index);
   const line = { sender: sender.index, from: sender.name, kind: 'invitation', about: 0, text: room.name };
-  return done('invited', room.name, person.name, conversations.add(pair, line));
+  return done(word, room.name, person.name, conversations.add(pair, line));
 }

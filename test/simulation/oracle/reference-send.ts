@@ -3,6 +3,7 @@ import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
+import { knownAccountCalled } from './reference-guests.ts';
 import { deliver } from './reference-mailboxes.ts';
 import { loginOf } from './reference-sessions.ts';
 import { isOnline } from './reference-reading.ts';
@@ -34,7 +35,7 @@ function sendDirectByName(
   to: string,
   text: string,
 ): ChatResult {
-  const recipient = state.accountCalled(to);
+  const recipient = knownAccountCalled(state, conversations, sender.index, to);
   return recipient === undefined
     ? { kind: 'no-recipient', to }
     : sendDirect(state, conversations, sender, recipient, 0, text);

@@ -177,6 +177,7 @@ export class ReferenceState {
     this.accounts.delete(index);
     for (const timer of this.timers?.of(index) ?? []) timer.status = 'cancelled';
     this.conversations?.blocks.delete(index);
+    this.conversations?.guests.delete(index);
     this.conversations?.hooks.forget(index);
   }
 

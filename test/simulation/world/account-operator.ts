@@ -2,7 +2,6 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { administrationCommand } from '../clients/administration-workload.ts';
 import { webhookCommand } from '../clients/webhook-workload.ts';
@@ -77,28 +76,27 @@ export class AccountOperator {
   }
 
   #act(): void {
-    const running = this.#world.hosts.filter(({ process }) => process !== null);
-    if (running.length === 0 || !this.#world.hasVersion3) return;
+    const { servingHosts } = this.#world;
+    if (servingHosts.length === 0) return;
 
-    const host = this.#stream.pick(running);
+    const host = this.#stream.pick(servingHosts);
     if (this.#world.plan.refuses === true) this.#switchWhenFull(host);
-    if (this.#world.guided !== undefined && this.#stream.chance(0.99)) return this.#actGuided(host);
-    if (this.#world.hasVersion7 && this.#stream.chance(0.04)) return this.#deleteOld(host);
-    if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
-    if (this.#world.hasVersion5 && this.#stream.chance(0.05)) return this.#limit(host);
-    if (this.#world.hasVersion5 && this.#stream.chance(0.25)) return this.#importBatch(host);
-    if (this.#world.hasVersion5 && this.#unlink(host)) return;
-    const isOfVersion6 = this.#world.hasVersion6 && this.#stream.chance(0.2);
-    const olderCommand = this.#world.hasVersion5 && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
-    this.#operate(host, (isOfVersion6 ? version6Command : olderCommand)(this.#stream));
+    if (this.#world.plan.guided !== undefined && this.#stream.chance(0.99)) return this.#actGuided(host);
+    if (this.#stream.chance(0.04)) return this.#deleteOld(host);
+    if (this.#stream.chance(0.1)) return this.#purge(host);
+    if (this.#stream.chance(0.05)) return this.#limit(host);
+    if (this.#stream.chance(0.25)) return this.#importBatch(host);
+    if (this.#unlink(host)) return;
+    if (this.#stream.chance(0.2)) return this.#operate(host, settingOrPictureCommand(this.#stream));
+    this.#operate(host, (this.#stream.chance(0.1) ? ssoCommand : accountCommand)(this.#stream));
   }
 
   /** Acts less often than the clients, or it would undo their sequences halfway. */
   #actGuided(host: NodeHost): void {
     const stream = this.#stream;
     if (stream.chance(0.85)) return;
-    const { guided, model } = this.#world;
-    if (guided === 'webhooks') return this.#operate(host, webhookCommand(stream, model));
+    const { plan, model } = this.#world;
+    if (plan.guided === 'webhooks') return this.#operate(host, webhookCommand(stream, model));
     if (this.#unlink(host)) return;
     this.#operate(host, stream.chance(0.1) ? ssoCommand(stream) : administrationCommand(stream, model));
   }
@@ -110,8 +108,7 @@ export class AccountOperator {
 
   /** Now and then unlinks accounts from single sign-on, while their users log in. Returns whether it did. */
   #unlink(host: NodeHost): boolean {
-    const isSupported = this.#world.checker.reference.behaviour >= VERSION_WITH.ssoUnlinking;
-    if (!isSupported || !this.#stream.chance(0.05)) return false;
+    if (!this.#stream.chance(0.05)) return false;
 
     const name = this.#stream.pick(ACCOUNTS);
     const passwordHash = `simulated$${ONE_TIME_PASSWORD}`;
@@ -139,11 +136,11 @@ export class AccountOperator {
     });
   }
 
-  /** Sets `refuse` as soon as the rules have it. A moment of `delete-oldest` leaves unfinished trimming. */
+  /** Usually sets `refuse`. A moment of `delete-oldest` leaves unfinished trimming. */
   #switchWhenFull(host: NodeHost): void {
     const mode = this.#stream.chance(0.03) ? 'delete-oldest' : 'refuse';
     host.act(({ machine, service }) => {
-      if (machine.whenFull === null || machine.whenFull === mode) return;
+      if (machine.whenFull === mode) return;
       this.#world.record({ kind: 'operator', what: `sets whenFull at ${host.id} to ${mode}` });
       service.nodeCommands.submit({ kind: 'when-full', mode }, () => undefined);
     });
@@ -164,7 +161,7 @@ export class AccountOperator {
     host.act(({ machine, service }) => {
       const people = machine.people();
       const times = Array.from(machine.freeze().messages.values(), ({ wallTimeMs }) => wallTimeMs);
-      if (people === null || times.length === 0) return;
+      if (times.length === 0) return;
       const beforeMs = times.sort((a, b) => a - b)[this.#stream.below(Math.ceil(times.length / 2))]!;
       service.nodeCommands.operate(
         'keeper',
@@ -186,19 +183,19 @@ export class AccountOperator {
     this.#world.record({ kind: 'operator', what: `removes at ${host.id} what ${name} said` });
     host.act(({ machine, service }) => {
       const people = machine.people();
-      const account = people?.byName(name)?.account;
-      if (people === null || account === undefined) return;
+      const account = people.byName(name)?.account;
+      if (account === undefined) return;
       const search = people.writtenBy({ name, room: '', sinceMs: 0 });
       let step = search.next();
       while (step.done !== true) step = search.next();
-      for (const command of removalCommands(account, step.value, { last: machine.conversations()?.last }))
+      for (const command of removalCommands(account, step.value, { last: machine.conversations().last }))
         service.nodeCommands.submit(command, () => undefined);
     });
   }
 }
 
 /** Shared settings, including the move from a node's file, and the removal of pictures. */
-function version6Command(stream: Stream): OperatorCommand {
+function settingOrPictureCommand(stream: Stream): OperatorCommand {
   if (stream.chance(0.4))
     return { kind: 'remove-picture', name: stream.pick([...ACCOUNTS, 'd0', 'd0', 'd1', 'd1']) };
   const limit = { name: 'invitationsPerUser', value: stream.pick(['1', '2', '2', null]) };

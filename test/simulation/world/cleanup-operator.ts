@@ -51,11 +51,11 @@ export class CleanupOperator {
 
   #act(): void {
     const stream = this.#stream;
-    const running = this.#world.hosts.filter(({ process }) => process !== null);
-    const conversations = this.#world.checker.reference.chat?.state.conversations;
-    if (running.length === 0 || conversations?.hasVersion9 !== true) return;
+    const { servingHosts } = this.#world;
+    if (servingHosts.length === 0) return;
 
-    const host = stream.pick(running);
+    const host = stream.pick(servingHosts);
+    const conversations = this.#world.model.conversations!;
     const abandoned = conversations.all.filter(({ status }) => status === 'abandoned');
     const hasWebhooks = conversations.hooks.hooks.length > 0;
     if (stream.chance(hasWebhooks ? 0.3 : 0.07)) return this.#purge(host, conversations);

@@ -25,12 +25,12 @@ export class CommandSubmitter {
     this.#hostIndex = stream.below(world.hosts.length);
   }
 
-  /** The node in use; null if none is running. */
+  /** The node in use; null if none is serving. */
   get host(): NodeHost | null {
-    const { hosts } = this.#world;
+    const { hosts, servingHosts } = this.#world;
     for (let tries = 0; tries < hosts.length; tries += 1) {
       const host = hosts[this.#hostIndex % hosts.length];
-      if (host !== undefined && host.process !== null && !host.health.isForeign) return host;
+      if (host !== undefined && servingHosts.includes(host) && !host.health.isForeign) return host;
       this.#hostIndex += 1;
     }
     return null;

@@ -56,13 +56,13 @@ export class EmailAndSsoJobs {
   begin(): void {
     this.#world.in(this.#stream.skewed(POLL_EVERY_MS * MS), () => {
       if (!this.#world.isFaultPhase) return;
-      if (this.#world.hasVersion4) this.#poll();
+      if (this.#world.hasReachedFloor) this.#poll();
       this.begin();
     });
   }
 
   #poll(): void {
-    for (const host of this.#world.hosts) {
+    for (const host of this.#world.servingHosts) {
       if (host.process === null || host.health.isForeign || host.isPaused) continue;
       if (host.process.node.core?.role === 'leader') this.#runLeaderJobs(host, host.process);
       else this.#absent.delete(host.process);
@@ -73,7 +73,6 @@ export class EmailAndSsoJobs {
 
   #runLeaderJobs(host: NodeHost, process: NodeProcess): void {
     const people = process.machine.people();
-    if (people === null) return;
     if (people.mailServer !== null) this.#remind(host, process, people.emailCandidates(this.#wallTimeMs));
     if (people.provider !== null && people.hasExpiredSsoLogins) submit(host, { kind: 'rest' });
   }
@@ -91,7 +90,7 @@ export class EmailAndSsoJobs {
     const absent = new Map<AccountIndex, Absent>();
     this.#absent.set(process, absent);
     for (const account of away) {
-      const chats = blocking(process.machine.conversations())?.chats(account) ?? [];
+      const chats = blocking(process.machine.conversations()).chats(account);
       const upTo = chats.find(({ unread }) => unread > 0)?.last ?? 0;
       if (upTo === 0) continue;
 

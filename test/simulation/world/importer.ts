@@ -130,7 +130,7 @@ export class Importer {
   }
 
   #startCommand(what: 'import' | 'undo'): void {
-    if (!this.#world.hasVersion4) return;
+    if (!this.#world.hasReachedFloor) return;
     this.#world.record({
       kind: 'operator',
       what: `types conclave import${what === 'undo' ? ' --undo' : ''}`,
@@ -196,7 +196,7 @@ export class Importer {
     }
 
     for (const it of opening) yield it;
-    if (facts.takesUpdates === true) yield* this.#update(facts);
+    yield* this.#update(facts);
   }
 
   /**

@@ -18,6 +18,7 @@ import { clientKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import { PICTURE, accountOfLink } from '../clients/workload.ts';
 import type { DriverChecks } from '../oracle/driver/driver-checks.ts';
+import { checkedBelowFloor } from '../oracle/floor-check.ts';
 import type { Stream } from './dice.ts';
 import type { HistoryDisk } from './history-disk.ts';
 import type { LogReads } from './log-reads.ts';
@@ -167,7 +168,7 @@ export class NodeProcess {
       log: submissions.wrapLog(log),
       views: this.machine,
       options: settings.pipe,
-      output,
+      output: checkedBelowFloor(output, () => this.machine.rulesVersion),
       clock,
       nodes,
       ...fakeExternalServices(this.machine),
@@ -195,7 +196,7 @@ const fakeExternalServices = (views: ChatViews): Pick<PipeContext, 'sso' | 'acco
         ...(id.startsWith(PICTURE) ? PICTURE_INFO : UNKNOWN_FILE_INFO),
         id,
         account,
-        clusterMs: views.files()?.ticketClusterMs,
+        clusterMs: views.files().ticketClusterMs,
         name: 'notes',
         bytes: 300,
         checksum: 'f'.repeat(64),

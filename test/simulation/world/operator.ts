@@ -7,7 +7,7 @@ import type { Fault } from '../faults/plan.ts';
 import { isNonVoter } from '../oracle/driver/membership-entries.ts';
 import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
-import { FIRST_RELEASE, RELEASE_WITH_ROOMS } from './releases.ts';
+import { FIRST_RELEASE, MADE_UP_VERSION, NEXT_RELEASE } from './releases.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
@@ -162,31 +162,15 @@ export class Operator {
   install(host: NodeHost, to: 'this' | 'next', downMs: number): void {
     if (to === 'this' && this.#isRaiseRequested) return;
     this.#log(`installs ${to === 'next' ? 'the next' : 'the present'} program on ${host.id}`);
-    host.release = to === 'next' ? this.#world.nextRelease : FIRST_RELEASE;
+    host.release = to === 'next' ? NEXT_RELEASE : FIRST_RELEASE;
     host.leave(downMs);
   }
 
   /** A rolling upgrade. Raising the version is also requested too early, which must be refused. */
   roll(everyMs: number): void {
-    if (this.#isRaiseRequested) return;
+    if (!this.#isActive || this.#isRaiseRequested) return;
     this.#isRaiseRequested = true;
-    this.#installEverywhere(everyMs);
-  }
 
-  /** A second rolling upgrade, to the newest version of the rules. It waits for the first one. */
-  rollToNewest(everyMs: number): void {
-    if (!this.#isActive) return;
-    if (!this.#isRaised) return this.#world.in(POLL_EVERY_MS * MS, () => this.rollToNewest(everyMs));
-    this.#world.nextRelease = RELEASE_WITH_ROOMS;
-    this.#installEverywhere(everyMs);
-  }
-
-  /** Whether the cluster uses the rules of the release that it is upgraded to. */
-  get #isRaised(): boolean {
-    return this.#world.checker.reference.behaviour === this.#world.nextRelease.program.behaviour;
-  }
-
-  #installEverywhere(everyMs: number): void {
     const { hosts } = this.#world;
     for (const [index, host] of hosts.entries())
       this.#world.in(index * everyMs * MS, () => {
@@ -195,14 +179,19 @@ export class Operator {
     this.#requestWithRetries({ kind: 'raise-version' }, hosts.length * everyMs + RETRY_FOR_MS);
   }
 
+  /** Whether the cluster uses the rules of the next release. */
+  get #isRaised(): boolean {
+    return this.#world.checker.reference.behaviour === MADE_UP_VERSION;
+  }
+
   /**
    * Starts all nodes on the next release. Raises the version right after the bootstrap, unless the plan
    * `raisesLate`.
    */
   beginWithNext(): void {
-    const { hosts, nextRelease, plan } = this.#world;
+    const { hosts, plan } = this.#world;
     this.#isRaiseRequested = true;
-    for (const host of hosts) host.release = nextRelease;
+    for (const host of hosts) host.release = NEXT_RELEASE;
     if (plan.raisesLate !== true) this.#requestWithRetries({ kind: 'raise-version' }, plan.forMs);
   }
 
@@ -229,9 +218,7 @@ export class Operator {
    */
   advanceUpgrade(): boolean {
     if (!this.#isRaiseRequested || this.#isRaised) return true;
-    const behind = this.#world.hosts.find(
-      ({ isInUse, release }) => isInUse && release !== this.#world.nextRelease,
-    );
+    const behind = this.#world.hosts.find(({ isInUse, release }) => isInUse && release !== NEXT_RELEASE);
     if (behind !== undefined) this.install(behind, 'next', 5);
     else this.leader?.act((process) => process.administer({ kind: 'raise-version' }));
     return false;
@@ -347,7 +334,7 @@ export class Operator {
 
   /** Puts a machine into service, and returns what the leader is told about it. */
   #start(host: NodeHost): NewMember {
-    if (this.#isRaiseRequested) host.release = this.#world.nextRelease;
+    if (this.#isRaiseRequested) host.release = NEXT_RELEASE;
     host.isInUse = true;
     host.start();
 

@@ -12,14 +12,14 @@ import { HelloOracle } from '../oracle/hello-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
 import type { EventLog, RunEvent } from '../report/event-log.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import { Calendar } from './calendar.ts';
 import { Dice } from './dice.ts';
 import { EventQueue } from './event-queue.ts';
-import type { Release } from '../../../src/node/release.ts';
 import { DeviceOracle } from '../oracle/device-oracle.ts';
+import { GuestOperator } from './guest-operator.ts';
 import { Importer } from './importer.ts';
 import { Operator } from './operator.ts';
-import { NEXT_RELEASE, RELEASE_WITH_ROOMS, releaseWithRules } from './releases.ts';
 import { NodeHost } from './node-host.ts';
 import { PeerMesh } from './peer-mesh.ts';
 import { MS, type WorldSettings } from './settings.ts';
@@ -43,14 +43,13 @@ export class World {
   readonly helloOracle: HelloOracle;
   readonly shownOracle: ShownOracle;
   readonly deviceOracle: DeviceOracle;
-  /** The release that nodes are upgraded to. */
-  nextRelease: Release;
   readonly mesh: PeerMesh;
   readonly sockets: Sockets;
   readonly hosts: readonly NodeHost[];
   readonly clients: HelloClient[];
   readonly people: readonly TerminalUser[];
   readonly operator: Operator;
+  readonly guestOperator: GuestOperator;
   readonly importer: Importer;
   readonly faults: FaultRunner;
   readonly directLoad = new DirectLoad(this);
@@ -70,10 +69,6 @@ export class World {
     this.allIds = nodeIds(plan.nodes + plan.spares);
     this.eventLog = eventLog;
 
-    const { devices = 0, lateUpgrade } = plan;
-    const withRooms =
-      lateUpgrade === undefined ? RELEASE_WITH_ROOMS : releaseWithRules(lateUpgrade.fromVersion);
-    this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
     this.checker = new Checker(this);
     this.clientOracle = new ClientOracle(this.checker.reference, plan.settings.pipe.maxPatternLength);
     this.helloOracle = new HelloOracle(this.checker.reference);
@@ -93,20 +88,22 @@ export class World {
         ),
     );
 
-    // Clients are numbered in this order: certain, wild, terminal users, devices.
-    const { certainClients, wildClients, people } = plan;
+    // Clients are numbered in this order: certain, wild, terminal users, devices, the guest.
+    const { certainClients, wildClients, people, devices = 0 } = plan;
     this.clients = Array.from(
       { length: certainClients + wildClients },
       (_, number) => new HelloClient(this, number, number < certainClients ? 'certain' : 'wild'),
     );
     const others = certainClients + wildClients + people;
     for (let n = 0; n < devices; n += 1) this.clients.push(new HelloClient(this, others + n, 'device'));
+    if (plan.hasGuest === true) this.clients.push(new HelloClient(this, others + devices, 'guest'));
     this.people = Array.from(
       { length: people },
       (_, number) => new TerminalUser(this, certainClients + wildClients + number),
     );
 
     this.operator = new Operator(this);
+    this.guestOperator = new GuestOperator(this);
     this.importer = new Importer(this);
     this.faults = new FaultRunner(this);
   }
@@ -148,60 +145,25 @@ export class World {
     return holds();
   }
 
-  /** Whether version 2 of the rules (rooms and devices) is committed, even if some nodes lag. */
-  get hasVersion2(): boolean {
-    return this.checker.reference.behaviour > 1;
+  /** Whether the run has devices, and all kinds of logins. */
+  get hasRooms(): boolean {
+    return this.plan.devices !== undefined;
   }
 
-  /** Whether the run uses version 3 (operator commands for accounts). */
-  get hasVersion3(): boolean {
-    return this.plan.devices !== undefined && this.checker.reference.behaviour > 2;
+  /** Whether the rise to the floor is committed, even if some nodes lag. The model has rooms from then on. */
+  get hasReachedFloor(): boolean {
+    return this.checker.reference.behaviour >= FLOOR;
   }
 
-  /** Whether the run uses version 4 (replies, reactions, pins, ranks and webhooks). */
-  get hasVersion4(): boolean {
-    return this.plan.everyday === true && this.checker.reference.behaviour > 3;
+  /** The running nodes that have reached the floor. The others answer no operator, and run no jobs. */
+  get servingHosts(): readonly NodeHost[] {
+    return this.hosts.filter(({ process }) => process?.service.isBelowFloor === false);
   }
 
-  /** Whether the run uses version 5 (single sign-on, imports and write permissions). */
-  get hasVersion5(): boolean {
-    return this.plan.everyday === true && this.checker.reference.behaviour > 4;
-  }
-
-  /** Whether the run uses version 6 (comments, pictures, display names and shared settings). */
-  get hasVersion6(): boolean {
-    return this.plan.everyday === true && this.checker.reference.behaviour > 5;
-  }
-
-  /** Whether the run uses version 7 (administrators, deletion by date and shared webhooks). */
-  get hasVersion7(): boolean {
-    return this.plan.everyday === true && this.checker.reference.behaviour > 6;
-  }
-
-  /** Whether the run uses version 8 (added members, followed threads and shares by creator). */
-  get hasVersion8(): boolean {
-    return this.plan.everyday === true && this.checker.reference.behaviour > 7;
-  }
-
-  /** Whether the run uses `sign-out`, which came with version 10. */
-  get hasSignOuts(): boolean {
-    return this.plan.signOuts === true && this.checker.reference.behaviour > 9;
-  }
-
-  /** Whether the run uses reminders and scheduled posts, which came with version 11. */
-  get hasTimers(): boolean {
-    return this.plan.timers === true && this.checker.reference.behaviour > 10;
-  }
-
-  /** In runs with retention and version 9, all wall clocks are an hour ahead for a third of the time. */
+  /** In runs with retention, all wall clocks are an hour ahead for a third of the time. */
   get clockErrorMs(): number {
-    if (this.plan.retention !== true || this.checker.reference.behaviour < 9) return 0;
+    if (this.plan.retention !== true) return 0;
     return Math.floor(this.nowUs / (400 * MS)) % 3 === 1 ? 3_600_000 : 0;
-  }
-
-  /** The guided workload, once it runs. It begins under version 6, to prepare state for the upgrade. */
-  get guided(): Plan['guided'] {
-    return this.hasVersion6 ? this.plan.guided : undefined;
   }
 
   /** The reference model's state after the committed log. It exists once the cluster is bootstrapped. */
