@@ -11,7 +11,6 @@ import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { unpackProgram } from '../releases/stored-release.ts';
 
 const CONFIG = 'cluster.config.json';
 const SECRET = 'cluster.secret.json';
@@ -57,7 +56,7 @@ beforeAll(async () => {
 
   copyFileSync(at(SECRET), at('operator.secret.json'));
   write(COPY, JSON.stringify({ ...readConfig(), secretFile: 'operator.secret.json' }));
-  for (const folder of ['bin', 'blocked', 'old']) mkdirSync(at(folder));
+  for (const folder of ['bin', 'blocked']) mkdirSync(at(folder));
   write('blocked/n1', '');
   writeFileSync(at('bin/systemctl'), '#!/bin/sh\n', { mode: 0o755 });
 
@@ -149,32 +148,5 @@ describe('conclave restart of a node that does not respond', () => {
 
   it('restarts with intact files', async () => {
     expect(await restartAfter(() => undefined)).toMatchObject(RESTARTED);
-  });
-});
-
-// An upgrade of the Debian package runs the new command against the old node.
-describe('conclave restart of a node that runs 1.0.0', () => {
-  beforeAll(async () => {
-    undoChanges();
-    const program = unpackProgram('1.0.0', at('old'));
-    rmSync(at('store'), { recursive: true });
-    node = new Command(['node', 'n1', '--config', CONFIG], cluster.folder, program);
-    await until('n1 leads', async () => (await cluster.status('n1'))?.role === 'leader');
-  });
-
-  it('restarts with intact files', async () => {
-    expect(await restartAfter(() => undefined)).toMatchObject(RESTARTED);
-  });
-
-  it('refuses once the node warns that it cannot read its secret', async () => {
-    rmSync(at(SECRET));
-    await until('n1 warns', async () =>
-      (await cluster.status('n1'))?.alarms.some((it) => it.includes(SECRET)),
-    );
-    expect(await restart(COPY)).toMatchObject(refusal(SECRET));
-  });
-
-  it.each(VISIBLE_CAUSES)('refuses with %s', async (_, change, reason) => {
-    expect(await restartAfter(change)).toMatchObject(refusal(reason));
   });
 });

@@ -7,14 +7,14 @@ import { FLOOR } from '../../chat/version-table.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from './query-node.ts';
 
-const GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
+export const UPGRADE_GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
 
 export const isTooOld = ({ versions }: Pick<NodeStatus, 'versions'>): boolean =>
   versions.highestReadable < FLOOR;
 
 /** Follows the node's name in a sentence. */
 export const tooOldText = ({ version }: Pick<NodeStatus, 'version'>): string =>
-  `runs Conclave ${version}, which is too old for this release. See ${GUIDE}`;
+  `runs Conclave ${version}, which is too old for this release. See ${UPGRADE_GUIDE}`;
 
 /** Returns the answers with every node that is too old counted as down, so that no check reads its status. */
 export const withTooOldAsDown = (answers: readonly NodeAnswer[]): readonly NodeAnswer[] =>

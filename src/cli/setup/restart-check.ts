@@ -1,7 +1,6 @@
 /*
  * Finds out whether a node would start again. The node knows best, because it has its own permissions and
- * knows which ports are its own. If it does not respond, or runs 1.0.0 or earlier, this process tests the
- * files.
+ * knows which ports are its own. If it does not respond, this process tests the files.
  */
 
 import { CERTIFICATE_STILL_IN_USE, KEYS_STILL_IN_USE } from '../../base/released-phrases.ts';

@@ -5,6 +5,7 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import { membersOf, type NodeAnswer } from '../../../src/cli/api/query-node.ts';
 import { MAX_INDEX_WAIT_MS } from '../../../src/cli/setup/index-wait.ts';
 import {
@@ -53,8 +54,7 @@ class FakeCluster implements RestartCluster {
     return reply.json();
   };
 
-  requestPermit = (id: string, waitedMs = 0): Promise<string | null> =>
-    tryGetRestartPermit(id, this, waitedMs);
+  requestPermit = (id: string): Promise<string | null> => tryGetRestartPermit(id, this);
 
   release = (id: string) => this.sendToLeader([], { method: 'DELETE', path: `/members/${id}/restart` });
 
@@ -95,6 +95,12 @@ class FakeCluster implements RestartCluster {
     return statusWith({ node, leader, term, members, role, ...this.changes.get(node) });
   }
 }
+
+const versionsOf = (version: number, highestReadable: number) => ({
+  writes: version,
+  behaviour: version,
+  highestReadable,
+});
 
 afterEach(() => void vi.useRealTimers());
 
@@ -251,15 +257,32 @@ describe('conclave restart', () => {
     expect(await cluster.requestPermit('n1')).toBeNull();
   });
 
-  it("staggers restarts by time if the leader's version has no permits", async () => {
-    const cluster = new FakeCluster();
-    cluster.sendToLeader = async () => ({ code: 'not-found', message: '' });
-    const mayRestartAfter = (ms: number) =>
-      Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.requestPermit(id, ms)) === null));
+  it.each<[string, Partial<NodeStatus>, string]>([
+    ['1.1.0', { version: '1.1.0', versions: versionsOf(11, 11) }, 'n1 runs Conclave 1.1.0'],
+    ['1.2.0 under older rules', { versions: versionsOf(9, FLOOR) }, 'The cluster uses data format 9'],
+  ])('refuses a cluster of %s with the steps, and sends it no request', async (_, status, cause) => {
+    for (const size of [1, 3]) {
+      const cluster = new FakeCluster(size);
+      for (const id of ['n1', 'n2', 'n3']) cluster.changes.set(id, status);
+      const sendToLeader = vi.spyOn(cluster, 'sendToLeader');
 
-    // The nodes go in the order of the members, ten seconds apart.
-    expect(await mayRestartAfter(0)).toEqual([true, false, false]);
-    expect(await mayRestartAfter(10_000)).toEqual([true, true, false]);
+      await expect(cluster.requestPermit('n1')).rejects.toThrow(
+        new RegExp(`^n1 was not restarted. ${cause}[^]*stop conclave@n${size}[^]*start conclave@n${size}`),
+      );
+      expect(sendToLeader).not.toHaveBeenCalled();
+    }
+  });
+
+  it('restarts an old node that was left behind by a cluster at the floor', async () => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n3', { version: '1.1.0', versions: versionsOf(11, 11), leader: null });
+    expect(await cluster.requestPermit('n3')).toBeNull();
+  });
+
+  it('does not take a node that replays its log for an older cluster', async () => {
+    const cluster = new FakeCluster(1);
+    cluster.changes.set('n1', { versions: versionsOf(1, FLOOR), incarnation: null, isStarting: true });
+    expect(await cluster.requestPermit('n1')).toBeNull();
   });
 
   it('refuses an unknown node, and one that would not start again', async () => {
@@ -334,9 +357,9 @@ describe('conclave restart and the index of Activity', () => {
     expect(await cluster.requestPermit('n3')).toBeNull();
   });
 
-  it('waits neither for its own index, nor for a release that reports none', async () => {
+  it('does not wait for its own index', async () => {
     const cluster = new FakeCluster();
-    cluster.changes.set('n2', lacking(900_000)).set('n3', lacking());
+    cluster.changes.set('n2', lacking(900_000));
     expect(await cluster.requestPermit('n2')).toBeNull();
   });
 
