@@ -85,7 +85,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
 export function upgradeCopyWarnings(folder: string): readonly string[] {
   return copiedIndexes(folder).map(
     (index) =>
-      `${PREFIX}${index} in its data folder has the chat from before the upgrade. Delete it once you have a new backup, and will not go back. See ${GUIDE}`,
+      `${PREFIX}${index} in the data folder has the chat from before the upgrade. Delete it once you have a new backup, and will not go back. See ${GUIDE}`,
   );
 }
 

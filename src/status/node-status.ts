@@ -139,7 +139,7 @@ export interface NodeStatus {
   readonly postponedRemovals: readonly PostponedRemoval[];
   /** Null before the cluster has conversations. */
   readonly history: HistoryStatus | null;
-  /** What a full chat does. Null while the node has not yet applied version 9 of the rules. */
+  /** What a full chat does. Null below the floor of the rules. */
   readonly whenFull: WhenFull | null;
   /** How much of each limit is in use. */
   readonly limitUsage: readonly LimitUsage[];

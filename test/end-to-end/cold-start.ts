@@ -59,7 +59,10 @@ export function testColdStart(version: string): void {
     const statusOf = async (path: string) => (await fetch(`${siteOf(cluster, 'n1')}${path}`)).status;
     const paths = ['/', '/cluster', '/metrics', '/readyz', '/readyz?election=ok'];
     expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 200, 503, 503]);
-    expect((await cluster.status('n1'))?.versions.behaviour).toBeLessThan(FLOOR);
+
+    const status = await cluster.status('n1');
+    expect(status?.versions.behaviour).toBeLessThan(FLOOR);
+    expect(status).toMatchObject({ history: null, whenFull: null, limitUsage: [] });
   });
 
   it('reaches the floor with a majority, and the third node follows', async () => {

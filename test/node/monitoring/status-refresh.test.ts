@@ -27,11 +27,11 @@ describe('refreshing of cached status figures', () => {
       halt: () => undefined,
     });
     onTestFinished(() => history.close());
-    expect(history.status?.lines).toBe(1);
+    expect(history.status.lines).toBe(1);
     chat.do(ann, send('#tea', 'hello'));
-    expect(history.status?.lines).toBe(1);
+    expect(history.status.lines).toBe(1);
     now.mockReturnValue(1_000);
-    expect(history.status?.lines).toBe(2);
+    expect(history.status.lines).toBe(2);
   });
 
   it('measures the disk again after a second', async () => {
