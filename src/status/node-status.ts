@@ -137,7 +137,7 @@ export interface NodeStatus {
   readonly isStarting: boolean;
   /** On the leader, the members that stay until their files are copied. */
   readonly postponedRemovals: readonly PostponedRemoval[];
-  /** Null before the cluster has conversations. */
+  /** Null below the floor of the rules. */
   readonly history: HistoryStatus | null;
   /** What a full chat does. Null below the floor of the rules. */
   readonly whenFull: WhenFull | null;

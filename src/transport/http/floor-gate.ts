@@ -12,7 +12,7 @@ import { CATCH_UP_TIMEOUT_MS } from './timeouts.ts';
  * The routes that work under any rules. They examine or repair a node that cannot finish starting. An entry
  * without a method stands for all methods.
  */
-export const ROUTES_BELOW_FLOOR: ReadonlySet<string> = new Set([
+const ROUTES_BELOW_FLOOR: ReadonlySet<string> = new Set([
   // Monitoring.
   '/status',
   '/healthz',
