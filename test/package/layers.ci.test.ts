@@ -248,6 +248,18 @@ describe('the rules of the linter around replay', () => {
     ]),
   ].flatMap((folder) => (folder.includes('.') ? [] : `src/${folder}/new.ts`));
 
+  it.each(['VERSION_WITH', 'ReplayedFeature'])('allow %s only in the code that replays the log', (name) => {
+    const candidates = [...files, 'src/chat/versions.ts'];
+    const folder = folderWith(candidates, [`import { ${name} } from './version-table.ts';`]);
+
+    const findings = lint(folder).filter(({ code }) => code.includes('id-denylist'));
+    const allowed = candidates.filter((file) => !findings.some(({ filename }) => filename === file));
+    const replaying = ['state', 'rules', 'operator', 'commands', 'commands/rooms', 'past', 'snapshot'];
+    expect(new Set(allowed)).toEqual(
+      new Set([...replaying.map((it) => `src/chat/${it}/new.ts`), 'src/chat/versions.ts']),
+    );
+  });
+
   it('let only versions.ts import the replaced rules', () => {
     const folder = temporaryFolder();
     const importers = [...files, 'src/chat/versions.ts', 'src/transport/http/http-server.ts'];
