@@ -124,7 +124,7 @@ export class AllCommands {
   #withRoomSetup(connection: TestConnection, body: CommandBody): CommandBody {
     const account = this.#chat.view(connection)?.account?.index;
     const views = this.#chat.machine.conversations();
-    if (account === undefined || views === null || this.#oneIn(10)) return body;
+    if (account === undefined || this.#chat.machine.rulesVersion === 1 || this.#oneIn(10)) return body;
     const named = 'room' in body ? body.room : 'to' in body ? body.to : '';
     if (named.startsWith('#') && body.kind !== 'found' && body.kind !== 'join') {
       const role = blocking(views)

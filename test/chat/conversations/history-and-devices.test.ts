@@ -56,7 +56,7 @@ function connectDevice(chat: Chat, secret: string, name: string): TestConnection
 const linesFor = (chat: Chat, name: string): readonly string[] => {
   const account = chat.machine.credentialById(`${name}123`)?.account;
   const lines =
-    account === undefined ? [] : blocking(chat.machine.conversations())?.linesAfter(account, 0, 100, 'all');
+    account === undefined ? [] : blocking(chat.machine.conversations()).linesAfter(account, 0, 100, 'all');
   return (lines ?? []).map(({ text }) => text);
 };
 
@@ -123,7 +123,7 @@ describe('conversations', () => {
 
     chat.do(bob, send('#a', 'hello all'));
     const account = chat.view(ann)?.account?.index;
-    const chats = account === undefined ? [] : blocking(chat.machine.conversations())?.chats(account);
+    const chats = account === undefined ? [] : blocking(chat.machine.conversations()).chats(account);
     expect(chats?.find(({ name }) => name === '#a')?.unread).toBe(0);
     expect(linesFor(chat, 'ann')).not.toContain('hello all');
   });

@@ -64,11 +64,7 @@ export class ModelChecker {
     const views = this.chat.machine.conversations();
     const { state } = this.model;
     const { conversations } = state;
-    if (views === null || conversations === null) {
-      expect(conversations).toBe(null);
-      expect(views).toBe(null);
-      return;
-    }
+    if (conversations === null) return;
 
     // Each device has received the same lines, and the same users are online.
     for (const { key, isExpired, received } of state.clients.values()) {

@@ -210,7 +210,7 @@ export class ModelCheckedChat {
 
   /** Upgrades the chat and the model. The upgrade from version 1 also sets `TIGHT_CONVERSATION_LIMITS`. */
   upgradeTo(version: number): void {
-    const hadConversations = this.chat.machine.conversations() !== null;
+    const hadConversations = this.chat.machine.rulesVersion > 1;
     this.chat.machine.behaviourChanged(version);
     this.checker.model.upgradeTo(version);
     if (!hadConversations) this.configure(TIGHT_CONVERSATION_LIMITS);

@@ -5,10 +5,8 @@ import { newestFirst, type PageQuery } from '../../../src/chat/views/conversatio
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 
 /** Wraps the views that yield, so that a test gets their results at once. */
-export function blocking(views: ConversationViews): BlockingViews;
-export function blocking(views: ConversationViews | null): BlockingViews | null;
-export function blocking(views: ConversationViews | null): BlockingViews | null {
-  return views === null ? null : new BlockingViews(views);
+export function blocking(views: ConversationViews): BlockingViews {
+  return new BlockingViews(views);
 }
 
 class BlockingViews {

@@ -85,7 +85,7 @@ function isLastEditHidden(conversations: ReferenceConversations, account: number
 
 /** Whether the account sees this message as an edited notice, which is marked from version 8 on. */
 function isEditedNotice(conversations: ReferenceConversations, account: number, id: number): boolean {
-  if (!conversations.hasVersion8 || !conversations.lastEdits.has(id)) return false;
+  if (!conversations.lastEdits.has(id)) return false;
   const message = conversations.lines.get(id);
   return message?.kind === 'notice' && !isLastEditHidden(conversations, account, message);
 }
@@ -277,7 +277,7 @@ export function roomsFor(
         entry,
         shows,
         members,
-        hooks: (conversations.hasVersion8 && conversations.hooks.in(it).length) || undefined,
+        hooks: conversations.hooks.in(it).length || undefined,
         topic,
         role: roleIn(it, account),
         rank: rankIn(it, account),

@@ -86,8 +86,10 @@ describe('messages in the history file', () => {
 
   /** Every account's search results, lines and conversation list. */
   function allViews(machine: ChatMachine, history: SmallHistory): unknown {
+    // Version 1 has no conversations.
+    if (machine.rulesVersion === 1) return null;
+
     const views = machine.conversations();
-    if (views === null) return null;
     return Array.from({ length: 12 }, (_, at) => {
       const account = accountIndex(at + 1);
       const searches = ['x', 'ann', 'text', '✓', 'zzz'].map((word) =>
