@@ -197,7 +197,7 @@ export class StepFitter {
 
   /** Replaces the command with one that creates or joins the room if the account is not in it yet. */
   #inRoom(account: AccountIndex, room: string, body: CommandBody): CommandBody {
-    const known = blocking(this.#chat.machine.conversations()).rooms(account) ?? [];
+    const known = blocking(this.#chat.machine.conversations()).rooms(account);
     if (room === ANY_GROUP_CONVERSATION) {
       const group = known.find((it) => it.talk !== null)?.name;
       if (group === undefined) return { kind: 'talk', names: NAMES.slice(0, 3) };

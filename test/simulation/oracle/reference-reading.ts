@@ -83,7 +83,7 @@ function isLastEditHidden(conversations: ReferenceConversations, account: number
   return last !== undefined && wasBlocked(conversations, account, message, last.id);
 }
 
-/** Whether the account sees this message as an edited notice, which is marked from version 8 on. */
+/** Whether the account sees this message as an edited notice. */
 function isEditedNotice(conversations: ReferenceConversations, account: number, id: number): boolean {
   if (!conversations.lastEdits.has(id)) return false;
   const message = conversations.lines.get(id);
