@@ -124,6 +124,8 @@ describe('conclave backup when a node fails', () => {
             ),
           );
         }
+        if (request.url === '/backup/confirm') return reply.end(JSON.stringify({ code: 'done' }));
+
         asked.push(node);
         if (node === servingNode) return reply.end(bytes);
         if (node === dyingNode) return reply.write(bytes.subarray(0, 10), () => reply.destroy());
