@@ -9,7 +9,9 @@ import { until } from '../support/until.ts';
 import { prepareStoredCluster, removeStoredCluster } from './stored-cluster.ts';
 
 it("the data of 0.5.1 adopts the file's settings, and an outdated file causes no warning", async () => {
-  const stored = await prepareStoredCluster('0.5.1', { strangers: { wrongPasswords: 7 } });
+  // The data was recorded with this limit, which a file cannot change.
+  const limits = { clientsPerAccount: 2 };
+  const stored = await prepareStoredCluster('0.5.1', { limits, strangers: { wrongPasswords: 7 } });
   onTestFinished(() => removeStoredCluster(stored));
   const { cluster } = stored;
 
@@ -22,7 +24,8 @@ it("the data of 0.5.1 adopts the file's settings, and an outdated file causes no
   const note = 'Remove strangers.wrongPasswords from the files of n1, n2 and n3.';
   expect((await conclave.exits(0, cluster, 'settings', 'strangers.wrongPasswords=4')).stderr).toContain(note);
   await cluster.untilLogged('n1', 'is outdated');
-  expect((await cluster.status('n1'))?.alarms).toEqual([]);
+  // The only warning is about the copy of the old data.
+  expect((await cluster.status('n1'))?.alarms).toEqual([expect.stringMatching(/^before-upgrade-/)]);
 
   const stdout = await conclave.report(cluster, 'doctor');
   expect(stdout).toContain(note);
