@@ -3,8 +3,8 @@
  * one version at a time. A node replays every version, but serves none below `FLOOR`. The leader raises a
  * cluster to the floor by itself, and `conclave upgrade` raises it further.
  *
- * Code asks for a feature by name. Replay can name any: `state.rules >= VERSION_WITH.pins`. Live code, such as
- * a view or the page, can name only one above the floor: `hasFeature(version, feature)`.
+ * Code asks for a feature by name. Replay can name any: `state.rules >= VERSION_WITH.pins`. Live code, such
+ * as a view or the page, can name only one above the floor: `hasFeature(version, feature)`.
  *
  * To add a version:
  * 1. Append a row with `isReleased: false` and the next snapshot format. If such a row exists, add your

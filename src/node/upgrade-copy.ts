@@ -1,8 +1,8 @@
 /*
  * The rise to the floor is automatic, and no older release opens the data afterwards. A container or a reboot
  * can start it without anybody's decision, or a backup. So before a node first writes to the data of an older
- * cluster, it copies the log and the snapshots to `before-upgrade-INDEX`, inside its data folder. The index is
- * that of the copy's last entry. Only an operator deletes the copy, or moves it back.
+ * cluster, it copies the log and the snapshots to `before-upgrade-INDEX`, inside its data folder. The index
+ * is that of the copy's last entry. Only an operator deletes the copy, or moves it back.
  */
 
 import { constants, readdirSync } from 'node:fs';

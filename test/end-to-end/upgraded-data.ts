@@ -30,7 +30,9 @@ export async function takeSnapshot(cluster: RealCluster, id: string): Promise<vo
   expect(response.status, await response.text()).toBe(200);
 }
 
-/** Declares tests that run in order, once all three nodes run the current release with the cluster's `clocks`. */
+/**
+ * Declares tests that run in order, once all three nodes run the current release with the cluster's `clocks`.
+ */
 export function testUpgradedData(version: string, stored: () => StoredCluster): void {
   // `contents` describes the stored data, with the commands that were asked of the old release and its
   // replies.

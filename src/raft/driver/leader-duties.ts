@@ -581,8 +581,8 @@ export class LeaderDuties<Result> {
   }
 
   /**
-   * Raises a cluster that is below this release's floor. The entry follows all inherited ones, which thus keep
-   * their old rules. If it is lost, the next leader repeats it.
+   * Raises a cluster that is below this release's floor. The entry follows all inherited ones, which thus
+   * keep their old rules. If it is lost, the next leader repeats it.
    */
   #raiseToFloor(intake: LeaderIntake): void {
     const { applier, core, program, id } = this.#parts;

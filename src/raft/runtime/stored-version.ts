@@ -1,4 +1,6 @@
-/* Finds out whether a data folder's cluster is below some version, without changing or replaying the folder. */
+/*
+ * Finds out whether a data folder's cluster is below some version, without changing or replaying the folder.
+ */
 
 import { statSync } from 'node:fs';
 import type { DiskReader } from '../../disk/disk.ts';

@@ -106,9 +106,9 @@ export class PipeService implements LogListener<ChatResult> {
   }
 
   /**
-   * Whether the state's rules are older than those that this release serves. That is so while the node replays
-   * its log from the start, and until the leader has raised a new or older cluster. Meanwhile no linearizable
-   * read succeeds, requests wait for one, and the node submits no command of its own.
+   * Whether the state's rules are older than those that this release serves. That is so while the node
+   * replays its log from the start, and until the leader has raised a new or older cluster. Meanwhile no
+   * linearizable read succeeds, requests wait for one, and the node submits no command of its own.
    */
   get isBelowFloor(): boolean {
     return this.context.views.rulesVersion < FLOOR;
