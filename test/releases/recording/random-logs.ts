@@ -12,6 +12,7 @@ import { applyStep, type Submission } from '../../chat/random-log.ts';
 import { themedSteps } from '../../chat/themed-steps.ts';
 import type { Log } from '../recorded-logs.ts';
 import { LogWriter } from './log-writer.ts';
+import { ScriptedChat } from './scripted-chat.ts';
 
 const SMALL_LIMITS: ChatLimits = {
   mailboxMessages: 30,
@@ -53,10 +54,39 @@ export function randomLogs(version: number): readonly Log[] {
     ['random commands after skipped versions', TIGHT_LIMITS, [first, { version, steps: 400 }]],
     ['random commands under every version', SMALL_LIMITS, [...earlier, { version, steps: 400 }]],
   ];
-  return plans.map(([title, limits, stretches], at) => ({
+  const logs = plans.map(([title, limits, stretches], at) => ({
     title,
     entries: play(new Dice(100 * version + at), limits, stretches),
   }));
+  return [...logs, { title: 'random talk of four users', entries: playTalk(new Dice(version), version) }];
+}
+
+/** Among all kinds of commands, those of one room or one message rarely meet. Here, they nearly always do. */
+function playTalk(dice: Dice, version: number): Log['entries'] {
+  const limits = { mailboxMessages: 40, storedMessages: 300 };
+  const chat = new ScriptedChat(Math.max(1, version - 1), version, limits);
+  chat.limit({ rooms: 3, roomMembers: 3, roomsOfAccount: 2, blocked: 1, historyLines: 25 });
+
+  const name = (): string => dice.pick('ann', 'ben', 'cem', 'dan');
+  const room = (): string => dice.pick('#hall', '#hall', '#den', '#den', '#nook', '#attic');
+  const message = (): number => Math.max(1, chat.lastMessage - dice.below(8));
+  const lines: readonly (() => string)[] = [
+    () => `3|${room()}|hi`,
+    () => `3|${dice.pick(room(), name())}|hello @ann`,
+    () => `create|${room()}${dice.pick('', '|all', '|invited')}`,
+    () => `${dice.pick('join', 'join', 'join', 'leave')}|${room()}`,
+    () => `${dice.pick('invite', 'invite', 'add', 'remove')}|${room()}|${name()}`,
+    () => `rank|${room()}|${name()}|${dice.pick('operator', 'operator', 'member', 'banned', 'none')}`,
+    () => `${dice.pick('edit', 'edit', 'reply')}|${message()}|changed`,
+    () => `${dice.pick('delete', 'delete', 'pin', 'unpin')}|${message()}`,
+    () => dice.pick(`block|${name()}`, `unblock|${name()}`, `unblock|${name()}`, `4|${name()}123`),
+  ];
+
+  for (let step = 0; step < 1_200; step += 1) {
+    if (step === 300) chat.upgrade();
+    chat.type(name(), dice.among(lines)!());
+  }
+  return chat.machine.entries;
 }
 
 function play(dice: Dice, limits: ChatLimits, stretches: readonly Stretch[]): Log['entries'] {

@@ -8,6 +8,7 @@ import { replay, toHex, type RecordedLogs, type ReleasedMachine } from '../recor
 import { releaseOf } from '../stored-release.ts';
 import { bundleProgram } from './bundle-program.ts';
 import { randomLogs } from './random-logs.ts';
+import { sceneLogs } from './scenes.ts';
 
 /**
  * Lets the state machine of a checkout apply logs that end under its newest rules, and stores them with its
@@ -17,7 +18,7 @@ export async function recordLogs(checkout: string): Promise<string> {
   const Machine = await loadMachine(checkout);
   const version = new Machine().newestBehaviour;
 
-  const logs = randomLogs(version).map((log) => {
+  const logs = [...sceneLogs(version), ...randomLogs(version)].map((log) => {
     const machine = new Machine();
     const hashes = [...replay(machine, log.entries)];
     return { ...log, hashes, snapshot: drainSnapshot(machine.takeSnapshot()).map(toHex) };
