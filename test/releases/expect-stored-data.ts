@@ -2,30 +2,32 @@ import { expect } from 'vitest';
 import type { Contents, StoredClient, StoredConversations } from './release-contents.ts';
 import type { Dialogue } from './dialogue.ts';
 
+type Connect = () => Dialogue | Promise<Dialogue>;
+
 /**
  * Checks through the protocol that all data of a stored release is intact. This empties the mailboxes, so it
  * works only once.
  */
-export async function expectStoredData(
-  {
-    accounts,
-    program,
-    forgotten,
-    talk: conversations,
-    operated,
-    version6,
-    version7,
-    version8,
-    version9,
-    version11,
-    version12,
-  }: Contents,
-  connect: () => Dialogue | Promise<Dialogue>,
-): Promise<void> {
+export async function expectStoredData(contents: Contents, connect: Connect): Promise<void> {
+  const { program, forgotten, talk: conversations } = contents;
+
   await expectClientResumes(program, await connect());
   const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
   expect(expired).toMatch(/^#hello\|expired\|/);
-  if (conversations !== undefined) await expectConversations(conversations, connect);
+  if (conversations !== undefined) await expectDeviceResumes(conversations, await connect());
+
+  await expectStoredChat(contents, connect);
+}
+
+/** The part of `expectStoredData` that needs no stored client, because a restore expires those. */
+export async function expectStoredChat(contents: Contents, connect: Connect): Promise<void> {
+  const { accounts, talk, operated, version6, version7, version8, version9, version11, version12 } = contents;
+
+  if (talk !== undefined) {
+    const person = await connect();
+    await person.ask(`0|${talk.account}123`);
+    await expectReplies(talk.asked, person);
+  }
   for (const asked of [version6, version7, version8, version9, version11, version12])
     if (asked !== undefined) await expectReplies(asked, await connect());
   if (operated !== undefined) {
@@ -43,14 +45,10 @@ export async function expectStoredData(
   }
 }
 
-async function expectConversations(
-  { account, asked, device, unacknowledged }: StoredConversations,
-  connect: () => Dialogue | Promise<Dialogue>,
+async function expectDeviceResumes(
+  { device, unacknowledged }: StoredConversations,
+  phone: Dialogue,
 ): Promise<void> {
-  const person = await connect();
-  await person.ask(`0|${account}123`);
-  await expectReplies(asked, person);
-  const phone = await connect();
   expect(await phone.askTagged(`#hello|hello|${device}|3|device`)).toEqual(['#hello|ok|Hello']);
   expect(await phone.takePushed(unacknowledged.length)).toEqual(unacknowledged);
 }

@@ -42,6 +42,7 @@ export function releaseOf(version: string) {
     data: file('data'),
     contents: file('contents'),
     logs: file('logs'),
+    backup: file('backup'),
   };
 }
 

@@ -1,8 +1,9 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { operatorCredentials } from '../../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import { NOTES_FOLDER } from '../../../src/disk/disk.ts';
@@ -10,28 +11,11 @@ import { PLAIN, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { Dialogue } from '../dialogue.ts';
+import { RECORDED_NODES, writeConfiguration, type RecordedNode } from '../recorded-configuration.ts';
 
-/**
- * Below the range of free ports that tests use, so that an address in the stored data never belongs to
- * another test's node.
- */
-const FIRST_PORT = 19_101;
-const HOST = '127.0.0.1';
 const TIMEOUT_MS = 60_000;
 /** The CA certificate of the scenario's identity provider. */
 const AUTHORITY = fileURLToPath(new URL('../../support/certificates/authority.pem', import.meta.url));
-
-export interface RecordedNode {
-  readonly id: string;
-  readonly peer: string;
-  readonly client: string;
-  readonly http: string;
-}
-
-const NODES: readonly RecordedNode[] = ['n1', 'n2', 'n3'].map((id, index) => {
-  const at = (endpoint: number): string => `${HOST}:${FIRST_PORT + 3 * index + endpoint}`;
-  return { id, peer: at(0), client: at(1), http: at(2) };
-});
 
 interface Status {
   readonly appliedIndex: number;
@@ -46,20 +30,18 @@ interface Status {
  * HTTP and the pipe protocol.
  */
 export class OldCluster {
-  readonly nodes = NODES;
+  readonly nodes = RECORDED_NODES;
   /** The state hashes that the nodes reported, by log index. */
   readonly hashes = new Map<number, string>();
   readonly #program: string;
   readonly #folder: string;
-  readonly #settings: object;
   readonly #processes: ChildProcess[] = [];
   readonly #clients: LineClient[] = [];
 
-  /** `folder` holds the configuration and the data. `settings` are added to the configuration. */
-  constructor(program: string, folder: string, settings: object) {
+  /** `folder` holds the configuration and the data. */
+  constructor(program: string, folder: string) {
     this.#program = program;
     this.#folder = folder;
-    this.#settings = settings;
   }
 
   /**
@@ -70,7 +52,7 @@ export class OldCluster {
   async launch(creator: string | null): Promise<void> {
     const [first, ...others] = this.nodes;
     if (first === undefined) return;
-    this.#configure([first]);
+    writeConfiguration(this.#folder, [first]);
     if (creator !== null) await this.#bootstrap(first, creator);
     this.#start(this.#program, first);
     await this.#untilReady(first);
@@ -90,7 +72,19 @@ export class OldCluster {
       );
       await this.#untilReady(node);
     }
-    this.#configure(this.nodes);
+    writeConfiguration(this.#folder);
+  }
+
+  /** Starts all nodes on the data that is in the folder. */
+  async resume(): Promise<void> {
+    writeConfiguration(this.#folder);
+    for (const node of this.nodes) this.#start(this.#program, node);
+    await this.untilAllReady();
+  }
+
+  /** Runs `conclave …` in the cluster's folder, and rejects unless it succeeds. */
+  async run(...args: readonly string[]): Promise<void> {
+    await promisify(execFile)(process.execPath, [this.#program, ...args], { cwd: this.#folder });
   }
 
   async connect(id: string): Promise<Dialogue> {
@@ -136,8 +130,7 @@ export class OldCluster {
   async restart(whileDown: () => void): Promise<void> {
     await this.kill();
     whileDown();
-    for (const node of this.nodes) this.#start(this.#program, node);
-    await this.untilAllReady();
+    await this.resume();
 
     await until('n1 is the leader', async () => {
       const leader = (await statusOf(this.#node('n1')))?.leader;
@@ -198,11 +191,6 @@ export class OldCluster {
     for (const child of running) child.kill('SIGKILL');
     await Promise.all(running.map((child) => once(child, 'exit')));
     for (const client of this.#clients) client.destroy();
-  }
-
-  #configure(nodes: readonly RecordedNode[]): void {
-    const text = JSON.stringify({ nodes, ...this.#settings }, null, 2);
-    writeFileSync(join(this.#folder, 'cluster.config.json'), `${text}\n`);
   }
 
   /** Runs the program until it has created the cluster. It deletes its note after the last step of that. */

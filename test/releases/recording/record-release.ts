@@ -17,10 +17,9 @@ import { PROGRAM, releaseOf, unpackProgram } from '../stored-release.ts';
 import { bundleProgram } from './bundle-program.ts';
 import { recordChatState } from './chat-state.ts';
 import { OldCluster } from './old-cluster.ts';
-import { SCENARIO_LIMITS, runScenario } from './scenario.ts';
-
-/** The smallest allowed segment size, because each segment is preallocated in full. */
-const SEGMENT_BYTES = 65_536;
+import { recordBackup } from './record-backup.ts';
+import { recordLogs } from './record-logs.ts';
+import { runScenario } from './scenario.ts';
 
 const DATA = 'data/';
 
@@ -54,8 +53,8 @@ export async function buildProgram(checkout: string, folder: string): Promise<st
 }
 
 /**
- * Bundles a checkout, runs the scenario on it, and stores the bundle and its data as a release. Returns a
- * message for the user.
+ * Bundles a checkout, runs the scenario on it, and stores the bundle, its data, its backups and its logs
+ * as a release. Returns a message for the user.
  */
 export async function recordRelease(checkout: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-release-'));
@@ -76,6 +75,9 @@ export async function recordRelease(checkout: string): Promise<string> {
       packFolder(folder, (path) => path.startsWith(DATA) && !path.endsWith('/lock')),
     );
     writeFileSync(release.contents, compress(Buffer.from(JSON.stringify(contents, null, 2))));
+
+    await recordBackup(version, program);
+    await recordLogs(checkout);
     return `version ${version} is kept in ${release.folder}`;
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -86,12 +88,7 @@ async function recordData(version: string, program: string, folder: string): Pro
   // These files are not part of the release.
   const scratch = mkdtempSync(join(tmpdir(), 'conclave-scenario-'));
   const clocks = new MachineClocks(scratch);
-  const cluster = new OldCluster(clocks.programFor(program), folder, {
-    // Long timeouts, so that none expires on a busy machine.
-    timings: { electionTimeoutMs: 5_000, nodeSilenceMs: 60_000, commandTimeoutMs: 60_000 },
-    limits: SCENARIO_LIMITS,
-    storage: { segmentBytes: SEGMENT_BYTES, trailingBytes: 0 },
-  });
+  const cluster = new OldCluster(clocks.programFor(program), folder);
   const mailServers: TestMailServer[] = [];
   try {
     const startsWithVersion11 = version.localeCompare(CREATOR, 'en', { numeric: true }) > 0;

@@ -6,6 +6,7 @@
 import type { TestMailServer } from '../../support/mail-server.ts';
 import type { Contents, StoredAccount } from '../release-contents.ts';
 import type { Dialogue } from '../dialogue.ts';
+import { CLIENTS_PER_ACCOUNT } from '../recorded-configuration.ts';
 import { recordOperatorCommands } from './operator-commands.ts';
 import { ConversationScenario, visit } from './conversations.ts';
 import { Version6Scenario } from './version-6.ts';
@@ -44,10 +45,6 @@ const TEXTS: readonly string[] = [
 export const BOX = 'box';
 const accountId = (name: string): string => `${name}123`;
 const clientId = (name: string): string => `${name}-of-the-stored-data`;
-const CLIENTS_PER_ACCOUNT = 2;
-
-/** The cluster limits that the scenario needs. */
-export const SCENARIO_LIMITS = { clientsPerAccount: CLIENTS_PER_ACCOUNT };
 
 /** Sends a command, and throws unless it succeeds. */
 async function expectOk(dialogue: Dialogue, command: string): Promise<void> {

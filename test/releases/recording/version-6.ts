@@ -167,7 +167,10 @@ export async function sendForId(dialogue: Dialogue, command: string): Promise<st
 }
 
 export async function upload(dialogue: Dialogue, bytes = GIF): Promise<string> {
-  const [url = ''] = /http:[^\s"]+/.exec((await dialogue.ask(`upload|${bytes.length}`)).join('\n')) ?? [];
+  const reply = (await dialogue.ask(`upload|${bytes.length}`)).join('\n');
+  const [url] = /http:[^\s"]+/.exec(reply) ?? [];
+  if (url === undefined) throw new Error(`upload: ${reply}`);
+
   const response = await fetch(url, { method: 'POST', body: bytes });
   if (!response.ok) throw new Error(`upload: ${await response.text()}`);
   return ((await response.json()) as { readonly id: string }).id;
