@@ -1,4 +1,5 @@
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
+import { FLOOR } from '../../src/chat/version-table.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { PasswordHasher } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
@@ -10,7 +11,8 @@ import { Dialogue, type Lines } from './dialogue.ts';
 const INCARNATION = 1_000_000;
 
 /**
- * Serves a restored chat state in memory, as if all its nodes had restarted, so that tests can connect to it.
+ * Serves a restored chat state in memory, so that tests can connect to it. It is as if all its nodes had
+ * restarted, and their leader had raised the rules to the floor.
  */
 export class OpenedChat {
   readonly #harness = new PipeHarness();
@@ -27,6 +29,8 @@ export class OpenedChat {
         incarnation: INCARNATION,
         clusterTimeMs: 0,
       });
+    cluster.machine.behaviourChanged(FLOOR);
+
     this.#node = this.#harness.restart(n1);
     this.#node.passwords = 'by-hand';
     this.#node.log.begin();

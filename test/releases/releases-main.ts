@@ -1,9 +1,10 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
+import { writeConfiguration } from './recorded-configuration.ts';
 import { recordLogs } from './recording/record-logs.ts';
 import { buildProgram, recordRelease } from './recording/record-release.ts';
-import { unpackData, unpackProgram } from './stored-release.ts';
+import { RELEASES_WITH_PROGRAM, unpackData, unpackProgram } from './stored-release.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -29,12 +30,13 @@ export async function main(argv: readonly string[]): Promise<void> {
     });
   program
     .command('unpack')
-    .description('put a release and its data into a folder: start it there with node bin/conclave.js up')
+    .description("put a release's data, its configuration and its program, if that is stored, into a folder")
     .argument('<version>')
     .argument('<folder>')
     .action((version: string, folder: string) => {
-      unpackProgram(version, folder);
       unpackData(version, folder);
+      writeConfiguration(folder);
+      if (RELEASES_WITH_PROGRAM.includes(version)) unpackProgram(version, folder);
     });
   program
     .command('build')

@@ -1,11 +1,11 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { unpackFolder } from './folder-archive.ts';
 import type { Contents } from './release-contents.ts';
 
-/** The releases whose program and data are stored in this folder, oldest first. */
+/** The releases whose data is stored in this folder, oldest first. */
 export const RELEASES = [
   '0.1.0',
   '0.2.0',
@@ -25,6 +25,11 @@ export const RELEASES = [
   '1.1.0',
   '1.2.0',
 ] as const;
+
+/** The releases that can run beside the current one. The programs of those below the floor are deleted. */
+export const RELEASES_WITH_PROGRAM: readonly string[] = RELEASES.filter((it) =>
+  existsSync(releaseOf(it).program),
+);
 
 /** The release from which users upgrade one node at a time. */
 export const PREVIOUS_RELEASE = '1.2.0';

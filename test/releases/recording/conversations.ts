@@ -6,12 +6,23 @@ import type { ScenarioCluster } from './scenario.ts';
 const [HOST, GUEST, PEST] = ['host', 'guest', 'pest'] as const;
 const DEVICE = 'phone-of-the-stored-data';
 /** The queries whose replies are stored with the release. */
-const QUERIES = ['rooms', 'history|#hall|100', `history|${GUEST}`, 'chats', 'blocked', 'search|tea'];
-/** More queries, for releases that have reactions, pins, webhooks and bans. */
-const EXTRAS_QUERIES = ['reactions|#hall|1|1000', 'pins|#hall', 'hooks|#hall', 'outsiders|#hall'];
+const QUERIES = [
+  'rooms',
+  'history|#hall|100',
+  `history|${GUEST}`,
+  'chats',
+  'blocked',
+  'search|tea',
+  'reactions|#hall|1|1000',
+  'pins|#hall',
+  'hooks|#hall',
+  'outsiders|#hall',
+  'apps',
+  'history|#news',
+  'history|#old',
+  `people|@${HOST}`,
+];
 
-/** More queries, for releases that have moderated rooms and imports. */
-const MODERATION_QUERIES = ['apps', 'history|#news', 'history|#old', `people|@${HOST}`];
 /** A room to import from Slack. */
 const OLD_ROOM = {
   origin: 'slack C1',
@@ -43,7 +54,6 @@ export class ConversationScenario {
   readonly #phone: Dialogue;
   /** The phone's second connection, which stays open to the end. */
   readonly #phoneLater: Dialogue;
-  #queries = QUERIES;
 
   private constructor([host, guest, pest, phone, phoneLater]: readonly [
     Dialogue,
@@ -59,11 +69,9 @@ export class ConversationScenario {
     this.#phoneLater = phoneLater;
   }
 
-  /** Runs the part before the snapshot. Returns null if the release has no rooms. */
-  static async begin(cluster: ScenarioCluster): Promise<ConversationScenario | null> {
+  /** Runs the part before the snapshot. */
+  static async begin(cluster: ScenarioCluster): Promise<ConversationScenario> {
     const host = await cluster.connect('n1');
-    const [answer = ''] = await host.ask('rooms');
-    if (answer.includes('is no command')) return null;
     const [guest, pest, phone, phoneLater] = [
       await cluster.connect('n2'),
       await cluster.connect('n3'),
@@ -93,11 +101,8 @@ export class ConversationScenario {
     await this.#phone.askTagged(`#1|0|${GUEST}123`);
   }
 
-  /** Adds reactions, pins, ranks, a profile and a webhook, if the release supports them. */
+  /** Adds reactions, pins, ranks, a profile and a webhook. */
   async #addExtras(): Promise<void> {
-    const [answer = ''] = await this.#host.ask('pins|#hall');
-    if (answer.includes('is no command')) return;
-    this.#queries = [...QUERIES, ...EXTRAS_QUERIES];
     const [first] = await this.#host.askTagged('#q|search|is there tea');
     const asked = /^#q.[+].@?([0-9]+)/.exec(first ?? '')?.[1] ?? '';
     await expectOk(
@@ -117,14 +122,8 @@ export class ConversationScenario {
     await expectOk(this.#guest, `react|${asked}|🫖`, `react|${asked}|👍`, 'notify|#hall|none');
   }
 
-  /**
-   * Adds a moderated room, a group conversation, marks, an app password, an import and operator settings, if
-   * the release supports them.
-   */
+  /** Adds a moderated room, a group conversation, marks, an app password, an import and operator settings. */
   async #addModerationAndImport(cluster: ScenarioCluster): Promise<void> {
-    const [answer = ''] = await this.#host.ask('apps');
-    if (answer.includes('is no command')) return;
-    this.#queries = [...this.#queries, ...MODERATION_QUERIES];
     await expectOk(this.#host, 'create|#news', 'room|#news|writes|operators', 'room|#news|topics|operators');
     await expectOk(this.#guest, 'join|#news');
     await expectOk(this.#host, `rank|#news|${GUEST}|speaker`);
@@ -138,19 +137,19 @@ export class ConversationScenario {
       'app|kettle|code-of-a-stored-program',
       'profile|quiet|2100-01-01',
     );
-    await cluster.operatorCommand('/import', OLD_ROOM);
-    await cluster.operatorCommand(`/people/${HOST}/address`, { mail: 'host@example.com' });
-    await cluster.operatorCommand('/limits', { accounts: 300_000 });
+    await cluster.operate('/import', OLD_ROOM);
+    await cluster.operate(`/people/${HOST}/address`, { mail: 'host@example.com' });
+    await cluster.operate('/limits', { accounts: 300_000 });
     // Turns each service on and off again. The commands are stored, but a node that opens this data contacts
     // no server.
-    await cluster.operatorCommand('/login', {
+    await cluster.operate('/login', {
       issuer: 'https://127.0.0.1:9',
       client: 'chat',
       secret: 'of the chat',
     });
-    await cluster.operatorCommand('/login', { issuer: 'off' });
-    await cluster.operatorCommand('/mail', { server: 'smtp://127.0.0.1:9', from: 'chat@example.com' });
-    await cluster.operatorCommand('/mail', { server: 'off' });
+    await cluster.operate('/login', { issuer: 'off' });
+    await cluster.operate('/mail', { server: 'smtp://127.0.0.1:9', from: 'chat@example.com' });
+    await cluster.operate('/mail', { server: 'off' });
   }
 
   /** Runs the part after the snapshot. */
@@ -172,7 +171,7 @@ export class ConversationScenario {
       ),
     );
     const asked: { command: string; reply: readonly string[] }[] = [];
-    for (const command of this.#queries)
+    for (const command of QUERIES)
       asked.push({ command, reply: await this.#host.askTagged(`#q|${command}`) });
     return { account: HOST, asked, device: DEVICE, unacknowledged };
   }

@@ -1,12 +1,10 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { operatorCredentials } from '../../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
-import { NOTES_FOLDER } from '../../../src/disk/disk.ts';
 import { PLAIN, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
@@ -25,10 +23,7 @@ interface Status {
   readonly members: readonly { readonly id: string; readonly role: string }[];
 }
 
-/**
- * Runs the nodes of a release that is being recorded. It uses only what every release has: the command line,
- * HTTP and the pipe protocol.
- */
+/** Runs the nodes of a release that is being recorded, by its command line, HTTP and the pipe protocol. */
 export class OldCluster {
   readonly nodes = RECORDED_NODES;
   /** The state hashes that the nodes reported, by log index. */
@@ -47,29 +42,16 @@ export class OldCluster {
   /**
    * The first node bootstraps the cluster and the others join, so that the stored data includes the files of
    * joined nodes.
-   * @param creator an older program that bootstraps the cluster instead, which then keeps its rules.
    */
-  async launch(creator: string | null): Promise<void> {
+  async launch(): Promise<void> {
     const [first, ...others] = this.nodes;
     if (first === undefined) return;
     writeConfiguration(this.#folder, [first]);
-    if (creator !== null) await this.#bootstrap(first, creator);
-    this.#start(this.#program, first);
+    this.#start(first);
     await this.#untilReady(first);
     for (const node of others) {
       const { peer, client, http } = node;
-      this.#start(
-        this.#program,
-        node,
-        '--join',
-        first.http,
-        '--peer',
-        peer,
-        '--client',
-        client,
-        '--http',
-        http,
-      );
+      this.#start(node, '--join', first.http, '--peer', peer, '--client', client, '--http', http);
       await this.#untilReady(node);
     }
     writeConfiguration(this.#folder);
@@ -78,7 +60,7 @@ export class OldCluster {
   /** Starts all nodes on the data that is in the folder. */
   async resume(): Promise<void> {
     writeConfiguration(this.#folder);
-    for (const node of this.nodes) this.#start(this.#program, node);
+    for (const node of this.nodes) this.#start(node);
     await this.untilAllReady();
   }
 
@@ -93,11 +75,11 @@ export class OldCluster {
     return new Dialogue(client);
   }
 
-  async operatorCommand(
+  async operate(
     path: string,
-    body: Readonly<Record<string, unknown>>,
+    body: Readonly<Record<string, unknown>> = {},
     method: 'POST' | 'DELETE' = 'POST',
-  ): Promise<Readonly<Record<string, unknown>> | null> {
+  ): Promise<Readonly<Record<string, unknown>>> {
     const options = {
       method,
       body,
@@ -105,7 +87,6 @@ export class OldCluster {
       credentials: this.#credentials(),
     } as const;
     const reply = await requestHttp(this.#node('n1').http, path, options);
-    if (reply.status === 404) return null;
     const answer = reply.json() as Readonly<Record<string, unknown>>;
     if (reply.status !== 200) throw new Error(`${path}: ${JSON.stringify(answer)}`);
     return answer;
@@ -193,19 +174,8 @@ export class OldCluster {
     for (const client of this.#clients) client.destroy();
   }
 
-  /** Runs the program until it has created the cluster. It deletes its note after the last step of that. */
-  async #bootstrap(node: RecordedNode, program: string): Promise<void> {
-    const child = this.#start(program, node);
-    await this.#untilReady(node);
-    const note = join(this.#folder, 'data', node.id, NOTES_FOLDER, 'new-cluster.json');
-    await until('the cluster is created', () => !existsSync(note));
-
-    child.kill('SIGTERM');
-    await once(child, 'exit');
-  }
-
-  #start(program: string, { id }: RecordedNode, ...args: readonly string[]): ChildProcess {
-    const command = [program, 'node', id, '--config', 'cluster.config.json', ...args];
+  #start({ id }: RecordedNode, ...args: readonly string[]): void {
+    const command = [this.#program, 'node', id, '--config', 'cluster.config.json', ...args];
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: AUTHORITY };
     const child = spawn(process.execPath, command, {
       cwd: this.#folder,
@@ -213,7 +183,6 @@ export class OldCluster {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#processes.push(child);
-    return child;
   }
 
   #untilReady(node: RecordedNode): Promise<unknown> {
@@ -234,9 +203,7 @@ export class OldCluster {
     return appliedIndex;
   }
 
-  /**
-   * Returns the operator's credentials, which are read from the nodes' folders. Older releases require none.
-   */
+  /** Returns the operator's credentials, which are read from the nodes' folders. */
   #credentials(): readonly Credentials[] {
     return operatorCredentials({
       config: join(this.#folder, 'cluster.config.json'),

@@ -10,7 +10,6 @@ import { upload } from './version-6.ts';
 
 /** Starts a release's program on its stored data, adds a room with files, and stores the backups of that. */
 export async function recordBackup(version: string, program: string): Promise<void> {
-  const isAtLeast = (first: string): boolean => version.localeCompare(first, 'en', { numeric: true }) >= 0;
   const folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
   const backups = join(folder, 'backups');
   const cluster = new OldCluster(program, folder);
@@ -20,17 +19,16 @@ export async function recordBackup(version: string, program: string): Promise<vo
     await cluster.resume();
 
     // The scenario ends with a chat that is full of files.
-    if (isAtLeast('0.9.0')) await cluster.operatorCommand('/limits', { filesMB: 1_000 });
+    await cluster.operate('/limits', { filesMB: 1_000 });
 
     const { name, password, room } = ARCHIVIST;
     const user = await cluster.connect('n1');
     await expectOk(user, `1|${name}|${password}`, `create|${room}`, `3|${room}|${FIRST_TEXT}`);
-    if (isAtLeast('0.8.0')) await cluster.run('backup', '--nightly', join(backups, NIGHTLY));
+    await cluster.run('backup', '--nightly', join(backups, NIGHTLY));
 
-    if (isAtLeast('0.4.0'))
-      for (const bytes of UPLOADS) await expectOk(user, `file|${room}|${await upload(user, bytes)}|`);
+    for (const bytes of UPLOADS) await expectOk(user, `file|${room}|${await upload(user, bytes)}|`);
     await expectOk(user, `3|${room}|${LAST_TEXT}`);
-    if (isAtLeast('0.8.0')) await cluster.run('backup', '--nightly', join(backups, NIGHTLY));
+    await cluster.run('backup', '--nightly', join(backups, NIGHTLY));
     await cluster.run('backup', join(backups, BACKUP));
 
     writeFileSync(releaseOf(version).backup, packFolder(backups));

@@ -13,7 +13,7 @@ import { MachineClocks } from '../../support/machine-clocks.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 import { compress, packFolder } from '../folder-archive.ts';
 import type { Contents } from '../release-contents.ts';
-import { PROGRAM, releaseOf, unpackProgram } from '../stored-release.ts';
+import { PROGRAM, releaseOf } from '../stored-release.ts';
 import { bundleProgram } from './bundle-program.ts';
 import { recordChatState } from './chat-state.ts';
 import { OldCluster } from './old-cluster.ts';
@@ -23,18 +23,8 @@ import { runScenario } from './scenario.ts';
 
 const DATA = 'data/';
 
-/** The last release with version 11 of the rules. It creates the cluster for a later release's recording. */
-const CREATOR = '1.1.0';
-
-/**
- * The `THREADS` of `bin/program.js`, which a node loads from `dist`. Each release has some of these paths.
- */
-const THREADS = [
-  'file-store/file-look',
-  'node/search-thread',
-  'uploads/file-look',
-  'node/history/search-thread',
-];
+/** The `THREADS` of `bin/program.js`, which a node loads from `dist`. */
+const THREADS = ['uploads/file-look', 'node/history/search-thread'];
 
 /** Writes the program of a checkout into a folder, as a release stores it. Returns the file to run. */
 export async function buildProgram(checkout: string, folder: string): Promise<string> {
@@ -42,7 +32,7 @@ export async function buildProgram(checkout: string, folder: string): Promise<st
   mkdirSync(dirname(program), { recursive: true });
   writeFileSync(program, await bundleProgram(checkout));
 
-  for (const entry of THREADS.filter((it) => existsSync(join(checkout, `src/${it}.ts`)))) {
+  for (const entry of THREADS) {
     const file = join(folder, `dist/${entry}.js`);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, await bundleProgram(checkout, `import './src/${entry}.ts';`));
@@ -61,9 +51,14 @@ export async function recordRelease(checkout: string): Promise<string> {
   try {
     const program = await buildProgram(checkout, folder);
     const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string };
-    const contents = await recordData(version, program, folder);
-
     const release = releaseOf(version);
+    if (existsSync(release.data))
+      throw new Error(
+        `Release ${version} is already recorded. If it is unpublished, delete ${release.folder}.`,
+      );
+
+    const contents = await recordData(program, folder);
+
     mkdirSync(release.folder, { recursive: true });
     writeFileSync(
       release.program,
@@ -84,21 +79,19 @@ export async function recordRelease(checkout: string): Promise<string> {
   }
 }
 
-async function recordData(version: string, program: string, folder: string): Promise<Contents> {
+async function recordData(program: string, folder: string): Promise<Contents> {
   // These files are not part of the release.
   const scratch = mkdtempSync(join(tmpdir(), 'conclave-scenario-'));
   const clocks = new MachineClocks(scratch);
   const cluster = new OldCluster(clocks.programFor(program), folder);
   const mailServers: TestMailServer[] = [];
   try {
-    const startsWithVersion11 = version.localeCompare(CREATOR, 'en', { numeric: true }) > 0;
-    await cluster.launch(startsWithVersion11 ? unpackProgram(CREATOR, join(scratch, CREATOR)) : null);
+    await cluster.launch();
     const scenarioDone = new AbortController();
     const watching = cluster.watch(scenarioDone.signal);
     const scenario = await runScenario({
-      startsWithVersion11,
       connect: (node) => cluster.connect(node),
-      operatorCommand: (path, body, method) => cluster.operatorCommand(path, body, method),
+      operate: (path, body, method) => cluster.operate(path, body, method),
       urlOf: (node) => cluster.urlOf(node),
       requestBackup: () => cluster.requestBackup(),
       openMailServer: async () => {

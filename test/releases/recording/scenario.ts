@@ -54,18 +54,13 @@ async function expectOk(dialogue: Dialogue, command: string): Promise<void> {
 
 /** The cluster that the scenario runs on. */
 export interface ScenarioCluster {
-  /** Whether the nodes support a newer version of the rules, but use version 11 until they are upgraded. */
-  readonly startsWithVersion11: boolean;
   connect(node: string): Promise<Dialogue>;
-  /**
-   * Sends an operator command over HTTP. Resolves with the response, or null if the release has no such
-   * route.
-   */
-  operatorCommand(
+  /** Sends an operator command over HTTP. Resolves with the response, and rejects unless it succeeds. */
+  operate(
     path: string,
-    body: Readonly<Record<string, unknown>>,
+    body?: Readonly<Record<string, unknown>>,
     method?: 'DELETE',
-  ): Promise<Readonly<Record<string, unknown>> | null>;
+  ): Promise<Readonly<Record<string, unknown>>>;
   /** Returns the base URL of a node's HTTP server. */
   urlOf(node: string): string;
   /**
@@ -117,28 +112,28 @@ export async function runScenario(
   const operated = await recordOperatorCommands(cluster);
   const version11 = await Version11Scenario.begin(cluster);
   const version7 = await Version7Scenario.begin(cluster);
-  await version11?.storeRound();
+  await version11.storeRound();
   const version8 = await Version8Scenario.begin(cluster);
   const version9 = await Version9Scenario.begin(cluster, version11);
-  await version12?.storeRound();
+  await version12.storeRound();
   const version6 = await Version6Scenario.begin(cluster);
-  const hasVersion10 = await storeVersion10(cluster);
-  await version11?.setFactorPolicy('administrators');
-  await version12?.addGuest();
+  await storeVersion10(cluster);
+  await version11.setFactorPolicy('administrators');
+  await version12.addGuest();
 
   await cluster.takeSnapshots();
 
-  await version12?.removeGuest();
-  await version11?.setFactorPolicy('optional');
-  if (hasVersion10) await stopRequiringFileLogins(cluster);
-  await version9?.stopRefusing();
-  await version6?.afterSnapshot();
-  await version7?.afterSnapshot();
-  await version11?.storeRound();
-  await version8?.afterSnapshot();
-  await version9?.afterSnapshot();
-  await version12?.storeRound();
-  await conversations?.afterSnapshot();
+  await version12.removeGuest();
+  await version11.setFactorPolicy('optional');
+  await stopRequiringFileLogins(cluster);
+  await version9.stopRefusing();
+  await version6.afterSnapshot();
+  await version7.afterSnapshot();
+  await version11.storeRound();
+  await version8.afterSnapshot();
+  await version9.afterSnapshot();
+  await version12.storeRound();
+  await conversations.afterSnapshot();
   await write(['after the snapshot', ...TEXTS]);
   await program.afterSnapshot(ann);
   return {
@@ -148,15 +143,15 @@ export async function runScenario(
     ],
     program: program.finalState(),
     forgotten,
-    ...(operated === undefined ? {} : { operated }),
-    ...(version6 === null ? {} : { version6: await version6.recordReplies() }),
-    ...(version7 === null ? {} : { version7: await version7.recordReplies() }),
-    ...(version8 === null ? {} : { version8: await version8.recordReplies() }),
-    ...(version9 === null ? {} : { version9: await version9.recordReplies() }),
-    ...(hasVersion10 ? { hasVersion10 } : {}),
-    ...(version11 === null ? {} : { version11: await version11.recordReplies() }),
-    ...(version12 === null ? {} : { version12: await version12.recordReplies() }),
-    ...(conversations === null ? {} : { talk: await conversations.finalState() }),
+    operated,
+    version6: await version6.recordReplies(),
+    version7: await version7.recordReplies(),
+    version8: await version8.recordReplies(),
+    version9: await version9.recordReplies(),
+    hasVersion10: true,
+    version11: await version11.recordReplies(),
+    version12: await version12.recordReplies(),
+    talk: await conversations.finalState(),
   };
 }
 

@@ -8,11 +8,8 @@ import type { ScenarioCluster } from './scenario.ts';
 
 const deviceId = (name: string): string => `the-${name}-of-version-10-data`;
 
-/** Returns false for an older release. The chat must have `whenFull=refuse`. */
-export async function storeVersion10(cluster: ScenarioCluster): Promise<boolean> {
-  const probe = await (await cluster.connect('n1')).askTagged(`#q|sign-out|clients|${deviceId('unknown')}`);
-  if (probe.at(-1)?.startsWith('#q|ok|') !== true) return false;
-
+/** The chat must have `whenFull=refuse`. */
+export async function storeVersion10(cluster: ScenarioCluster): Promise<void> {
   // The laptop is signed out by its ID, and the phone with all other logins.
   const ria = await cluster.connect('n1');
   await expectOk(ria, '1|ria');
@@ -23,16 +20,15 @@ export async function storeVersion10(cluster: ScenarioCluster): Promise<boolean>
 
   // Deleting its only author keeps an open room.
   await expectOk(await cluster.connect('n2'), '1|noa', 'create|#notes', '3|#notes|only I wrote here');
-  await cluster.operatorCommand('/people/noa', {}, 'DELETE');
+  await cluster.operate('/people/noa', {}, 'DELETE');
 
   await cluster.requestBackup();
-  await cluster.operatorCommand('/settings', { fileAccess: 'login' });
-  return true;
+  await cluster.operate('/settings', { fileAccess: 'login' });
 }
 
 /** Call it after the snapshots, because the tests of upgrades download files without a login. */
 export async function stopRequiringFileLogins(cluster: ScenarioCluster): Promise<void> {
-  await cluster.operatorCommand('/settings', { fileAccess: 'link' });
+  await cluster.operate('/settings', { fileAccess: 'link' });
 }
 
 async function logInDevice(cluster: ScenarioCluster, name: string): Promise<void> {

@@ -42,10 +42,10 @@ export async function subscribeToPush(
   name: string,
   send: (line: string) => Promise<void>,
 ): Promise<void> {
-  await cluster.operatorCommand('/push', { push: 'on' });
-  await cluster.operatorCommand('/push/services', { services: 'localhost:1' });
+  await cluster.operate('/push', { push: 'on' });
+  await cluster.operate('/push/services', { services: 'localhost:1' });
   await send(`push|https://localhost:1/${name}|B${'A'.repeat(86)}|${'A'.repeat(22)}`);
-  await cluster.operatorCommand('/push', { push: 'off' });
+  await cluster.operate('/push', { push: 'off' });
 }
 
 export class Version11Scenario {
@@ -59,12 +59,11 @@ export class Version11Scenario {
   }
 
   /**
-   * Waits for a repeat to be posted, or returns null for an older release. That can take a minute, so call it
-   * before the parts that store something short-lived.
+   * Waits for a repeat to be posted. That can take a minute, so call it before the parts that store something
+   * short-lived.
    */
-  static async begin(cluster: ScenarioCluster): Promise<Version11Scenario | null> {
+  static async begin(cluster: ScenarioCluster): Promise<Version11Scenario> {
     const tim = await cluster.connect('n1');
-    if ((await tim.ask('later')).join().includes('is no command')) return null;
     await expectOk(await cluster.connect('n2'), '1|tom', 'bye');
     await expectOk(tim, '1|tim', 'create|#timers|invited');
 
@@ -79,7 +78,7 @@ export class Version11Scenario {
   /** Call it once before the snapshots and once after them, each time after the round of version 7. */
   async storeRound(): Promise<void> {
     const round = this.#rounds.push(this.#rounds.length + 1);
-    await this.#cluster.operatorCommand('/settings', { loginDays: 100 * round });
+    await this.#cluster.operate('/settings', { loginDays: 100 * round });
     await this.#enrolFactors(round);
     await this.#passOnSignIn(round);
 
@@ -97,13 +96,13 @@ export class Version11Scenario {
    */
   async linkByPassword(name: string, vouch: string): Promise<void> {
     await this.#createUser(`${name}|${PASSWORD}`);
-    await this.#cluster.operatorCommand('/login/required', { required: 'all' });
+    await this.#cluster.operate('/login/required', { required: 'all' });
     await expectOk(await this.#cluster.connect('n1'), enrol(`link|${vouch}|${name}123|${PASSWORD}`));
   }
 
   /** Administrators have no factor, so they can log in only while it is optional. */
   async setFactorPolicy(secondFactor: 'administrators' | 'optional'): Promise<void> {
-    await this.#cluster.operatorCommand('/settings', { secondFactor });
+    await this.#cluster.operate('/settings', { secondFactor });
   }
 
   /** Returns queries and refused logins with their replies. */
@@ -137,7 +136,7 @@ export class Version11Scenario {
     await expectOk(user, loginWithCode('unenrol', fox));
 
     await expectOk(user, enrol(`1|${fin}|${PASSWORD}`));
-    await this.#cluster.operatorCommand(`/people/${fin}/password`, { removeFactor: true });
+    await this.#cluster.operate(`/people/${fin}/password`, { removeFactor: true });
   }
 
   /** Passes a sign-in on to a device, an unused login code, and a push subscription. */
@@ -200,7 +199,7 @@ export class Version11Scenario {
     );
 
     await expectOk(await this.#createUser(`ben${round}`), `schedule|tom|${tomorrow()}|never sent`);
-    await this.#cluster.operatorCommand(`/people/ben${round}/ban`, { reason: 'has left' });
+    await this.#cluster.operate(`/people/ben${round}/ban`, { reason: 'has left' });
   }
 
   /** `account` is a name, or a name and a password. */

@@ -9,7 +9,6 @@
 
 import { DAY_MS } from '../../../src/base/units.ts';
 import { MAX_LEFT_ROOMS } from '../../../src/chat/state/left-rooms.ts';
-import { MAX_READ_ENTRIES } from '../../../src/chat/text/entry-marks.ts';
 import { STEP_MS, codeAt } from '../../support/authenticator.ts';
 import { until } from '../../support/until.ts';
 import type { Dialogue } from '../dialogue.ts';
@@ -41,15 +40,9 @@ export class Version12Scenario {
     this.#cluster = cluster;
   }
 
-  /**
-   * Upgrades the cluster, or returns null for an older release. Call it while no other part has a connection,
-   * because it restarts the nodes.
-   */
-  static async begin(cluster: ScenarioCluster): Promise<Version12Scenario | null> {
-    if (!cluster.startsWithVersion11) return null;
-
+  /** Call it while no other part has a connection, because it restarts the nodes. */
+  static async begin(cluster: ScenarioCluster): Promise<Version12Scenario> {
     const it = new Version12Scenario(cluster);
-    await it.#upgradeWithFullMarks();
     await storeWrongClocks(cluster);
     await expectOk(await it.#createUser('rita'), `remind|${nextDailyRepeat().repeat}||stretch`);
     return it;
@@ -74,14 +67,14 @@ export class Version12Scenario {
 
   /** Call it after the last sign-up before the snapshots. */
   async addGuest(): Promise<void> {
-    await this.#operate('/registration', { registration: 'invited' });
-    await this.#operate('/people/gus1/guest');
+    await this.#cluster.operate('/registration', { registration: 'invited' });
+    await this.#cluster.operate('/people/gus1/guest');
   }
 
   /** Call it right after the snapshots. */
   async removeGuest(): Promise<void> {
-    await this.#operate('/people/gus1/guest', {}, 'DELETE');
-    await this.#operate('/registration', { registration: 'open' });
+    await this.#cluster.operate('/people/gus1/guest', {}, 'DELETE');
+    await this.#cluster.operate('/registration', { registration: 'open' });
   }
 
   /** Returns queries with their replies. `Version7Scenario` records the invitations and the audit log. */
@@ -103,22 +96,6 @@ export class Version12Scenario {
     const asked = [];
     for (const command of commands) asked.push({ command, reply: await reader.askTagged(`#q|${command}`) });
     return asked;
-  }
-
-  /** Only a list of read entries that was full before version 12 leaves a `floor` above 0. */
-  async #upgradeWithFullMarks(): Promise<void> {
-    const flora = await this.#createUser('flora');
-    await expectOk(flora, 'create|#backlog');
-    for (let count = 0; count < MAX_READ_ENTRIES; count++)
-      await expectOk(flora, `activity-read|${await sendForId(flora, '3|#backlog|to do')}|only`);
-
-    await this.#operate('/upgrade');
-    await until('the node knows version 12', async () =>
-      (await flora.ask('sign-ins')).every((line) => !line.includes('is no command')),
-    );
-
-    // The room ends with its last user. Otherwise its lines would disturb the flood of version 7.
-    await expectOk(flora, 'activity-read|1', 'leave|#backlog', 'bye');
   }
 
   /** `meg` reads half of a thread, and closes one conversation. Both users mark another one as unread. */
@@ -187,7 +164,7 @@ export class Version12Scenario {
     const mo = await this.#createUser(`mo${round}|${PASSWORD}`);
 
     const server = await this.#cluster.openMailServer();
-    await this.#operate('/mail', { server: server.address, from: 'chat@example.com' });
+    await this.#cluster.operate('/mail', { server: server.address, from: 'chat@example.com' });
     await until('the node knows the mail server', async () =>
       (await mo.askTagged(`#t|mail|mo${round}@example.com`)).at(-1)?.startsWith('#t|ok|'),
     );
@@ -196,7 +173,7 @@ export class Version12Scenario {
     );
     const response = await fetch(`${this.#cluster.urlOf('n3')}${path[0]}`, { method: 'POST' });
     if (!response.ok) throw new Error(`the address was not confirmed: ${await response.text()}`);
-    await this.#operate('/mail', { server: 'off' });
+    await this.#cluster.operate('/mail', { server: 'off' });
 
     await expectOk(mo, enrol(login));
     await expectOk(mo, moveFactor(login));
@@ -208,18 +185,19 @@ export class Version12Scenario {
     const loginOf = ({ secret }: Readonly<Record<string, unknown>>, name: string): string =>
       `0|${name}123|${String(secret)}`;
 
-    const first = await this.#operate('/bots', { name: created });
+    const first = await this.#cluster.operate('/bots', { name: created });
     await expectOk(await this.#cluster.connect('n2'), loginOf(first, created));
 
     await this.#createUser(converted);
-    const second = await this.#operate('/bots', { name: converted, convert: true });
+    const second = await this.#cluster.operate('/bots', { name: converted, convert: true });
     await this.#connectDevice(converted, loginOf(second, converted));
   }
 
   /** The checks stay stored while single sign-on is off. The provider of version 9 passes them. */
   async #checkProvider(round: number): Promise<void> {
-    for (const check of ['off', 'on']) await this.#operate('/login/signature', { check });
-    for (const claim of ['off', `amr=mfa,key${round}`]) await this.#operate('/login/factor', { claim });
+    for (const check of ['off', 'on']) await this.#cluster.operate('/login/signature', { check });
+    for (const claim of ['off', `amr=mfa,key${round}`])
+      await this.#cluster.operate('/login/factor', { claim });
   }
 
   /**
@@ -231,9 +209,9 @@ export class Version12Scenario {
     const code = `theGuestCodeOfRound${round}`;
     const abe = await this.#cluster.connect('n1');
     await expectOk(abe, `0|abe${round}123|${PASSWORD}`, `create|${room}|invited`, `add|${room}|cleo`);
-    await this.#operate('/registration', { registration: 'invited' });
+    await this.#cluster.operate('/registration', { registration: 'invited' });
 
-    await this.#operate('/invitations', { guest: room.slice(1), days: 3_650 });
+    await this.#cluster.operate('/invitations', { guest: room.slice(1), days: 3_650 });
     await expectOk(abe, `admin|invite-guest|${code}|${room}|a customer`);
     const guest = await this.#cluster.connect('n3');
     await expectOk(guest, `register|${code}|${gus}|${PASSWORD}`, `3|${room}|thanks for having me`);
@@ -245,10 +223,10 @@ export class Version12Scenario {
 
     const person = { origin: `slack T G${round}`, account: 0, name: gia, displayName: '', mail: '' };
     const people = [{ ...person, passwordHash: 'matches no password', forMs: DAY_MS }];
-    await this.#operate('/import/people', { from: 'slack T', people, asGuests: true });
+    await this.#cluster.operate('/import/people', { from: 'slack T', people, asGuests: true });
 
-    for (const name of [gus, gia]) await this.#operate(`/people/${name}/guest`, {}, 'DELETE');
-    await this.#operate('/registration', { registration: 'open' });
+    for (const name of [gus, gia]) await this.#cluster.operate(`/people/${name}/guest`, {}, 'DELETE');
+    await this.#cluster.operate('/registration', { registration: 'open' });
   }
 
   async #awaitReminder(): Promise<void> {
@@ -283,12 +261,6 @@ export class Version12Scenario {
     const user = await this.#cluster.connect('n3');
     await expectOk(user, `1|${account}`);
     return user;
-  }
-
-  async #operate(path: string, body: Readonly<Record<string, unknown>> = {}, method?: 'DELETE') {
-    const answer = await this.#cluster.operatorCommand(path, body, method);
-    if (answer === null) throw new Error(`${path} does not exist`);
-    return answer;
   }
 }
 

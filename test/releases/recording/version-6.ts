@@ -30,13 +30,11 @@ export class Version6Scenario {
   }
 
   /**
-   * Runs the part before the snapshots, or returns null for an older release. Take the snapshots right
-   * afterwards, while a deleted account is still leaving its rooms.
+   * Runs the part before the snapshots. Take the snapshots right afterwards, while a deleted account is still
+   * leaving its rooms.
    */
-  static async begin(cluster: ScenarioCluster): Promise<Version6Scenario | null> {
+  static async begin(cluster: ScenarioCluster): Promise<Version6Scenario> {
     const ida = await cluster.connect('n1');
-    const [answer = ''] = await ida.ask('mute|1|no');
-    if (answer.includes('is no command')) return null;
     const it = new Version6Scenario(cluster, ida, await cluster.connect('n2'));
     await expectOk(it.#ida, '1|ida');
     await expectOk(it.#jon, '1|jon');
@@ -50,7 +48,7 @@ export class Version6Scenario {
     const [last = ''] = await this.#jon.askTagged(`#q|create|#left-${ROOMS_TO_LEAVE}`);
     if (!last.startsWith('#q|taken|'))
       throw new Error('The departure ended before the snapshots. Record again.');
-    await this.#operatorCommand('/limits', { roomsOfAccount: 500 });
+    await this.#cluster.operate('/limits', { roomsOfAccount: 500 });
     await this.#storeAll();
     // Each message also deletes one of the abandoned rooms. An idle leader would take a second for each.
     await expectOk(this.#ida, ...Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `3|#album-1|${at}`));
@@ -92,7 +90,7 @@ export class Version6Scenario {
       'profile|until|2100-01-01T00:00Z',
       'profile|hours|22:00-07:00 Europe/Berlin',
     );
-    await this.#operatorCommand('/settings', {
+    await this.#cluster.operate('/settings', {
       invitationsPerUser: 5,
       'strangers.accountsPerHour': 1_000 + round,
     });
@@ -122,7 +120,7 @@ export class Version6Scenario {
     const pair = { origin: 'slack D', beginning: { kind: 'pair', one: WAYNE, other: MASON }, authors };
     const members = [WAYNE, MASON].map((account) => ({ account, rank: 'member' }));
     const opening = { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' };
-    await this.#operatorCommand('/import', {
+    await this.#cluster.operate('/import', {
       ...room,
       after: 0,
       lines: [...lines, comment],
@@ -130,31 +128,25 @@ export class Version6Scenario {
       opening,
       displayName: `東京 ${round}`,
     });
-    if (round === 1) await this.#operatorCommand('/import', { ...pair, after: 0, lines, opening: null });
+    if (round === 1) await this.#cluster.operate('/import', { ...pair, after: 0, lines, opening: null });
     const late = { lines: [{ ...line, text: 'late', laterMs: LATER_MS }], opening: null, isLate: true };
     for (const [batch, after] of [
       [room, IMPORTED_MS + LATER_MS],
       [pair, IMPORTED_MS + (round - 1) * LATER_MS],
     ] as const) {
-      const { lastMs } = await this.#operatorCommand('/import', { ...batch, ...late, after });
+      const { lastMs } = await this.#cluster.operate('/import', { ...batch, ...late, after });
       if (lastMs !== after + LATER_MS) throw new Error(`${batch.origin} did not take its late line`);
     }
     const revoked = { members: [{ account: MASON, rank: 'none' }], closes: false, archives: true };
-    await this.#operatorCommand('/import/revoke', { origin: room.origin, ...revoked });
+    await this.#cluster.operate('/import/revoke', { origin: room.origin, ...revoked });
   }
 
   async #beginDeparture(): Promise<void> {
     const leaver = await this.#cluster.connect('n3');
     const rooms = Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `create|#left-${at + 1}|invited`);
     await expectOk(leaver, '1|lea', ...rooms);
-    await this.#operatorCommand('/limits', { roomsOfAccount: 5 });
+    await this.#cluster.operate('/limits', { roomsOfAccount: 5 });
     await expectOk(leaver, '5|lea123');
-  }
-
-  async #operatorCommand(path: string, body: Readonly<Record<string, unknown>>) {
-    const answer = await this.#cluster.operatorCommand(path, body);
-    if (answer === null) throw new Error(`${path} does not exist`);
-    return answer;
   }
 }
 

@@ -39,15 +39,13 @@ export class Version7Scenario {
     this.#flo = flo;
   }
 
-  /** Runs the part before the snapshots, or returns null for an older release. */
-  static async begin(cluster: ScenarioCluster): Promise<Version7Scenario | null> {
+  /** Runs the part before the snapshots. */
+  static async begin(cluster: ScenarioCluster): Promise<Version7Scenario> {
     const ada = await cluster.connect('n1');
-    const [answer = ''] = await ada.ask('administration');
-    if (answer.includes('is no command')) return null;
     const it = new Version7Scenario(cluster, ada, await cluster.connect('n2'));
     await expectOk(it.#ada, `1|ada|${PASSWORD}`);
     await expectOk(it.#flo, '1|flo');
-    await it.#operate('/people/ada/admin');
+    await it.#cluster.operate('/people/ada/admin');
     await it.#storeAll();
     return it;
   }
@@ -101,10 +99,10 @@ export class Version7Scenario {
   async #changeRoles(round: number): Promise<void> {
     for (const name of [`abe${round}`, `ex${round}`]) {
       const administrator = await this.#createUser(`${name}|${PASSWORD}`);
-      await this.#operate(`/people/${name}/admin`);
+      await this.#cluster.operate(`/people/${name}/admin`);
       await expectOk(administrator, `admin|invite|theInvitationFrom${name}|from ${name}`);
     }
-    await this.#operate(`/people/ex${round}/admin`, {}, 'DELETE');
+    await this.#cluster.operate(`/people/ex${round}/admin`, {}, 'DELETE');
     const reply = (await this.#ada.ask(`admin|invite|theRevokedCodeOfRound${round}|a mistake`)).join();
     await expectOk(this.#ada, `admin|revoke|${/invitation (\d+)/.exec(reply)?.[1]}`);
   }
@@ -151,7 +149,7 @@ export class Version7Scenario {
       `remove|${club}|${vic}`,
       `invite|${club}|${vic}`,
     );
-    await this.#operate(`/rooms/club-${round}/owner`, { name: 'ada' });
+    await this.#cluster.operate(`/rooms/club-${round}/owner`, { name: 'ada' });
     await this.#sendPasswordLink(wes);
   }
 
@@ -159,10 +157,10 @@ export class Version7Scenario {
   async #sendPasswordLink(name: string): Promise<void> {
     const server = await TestMailServer.open();
     try {
-      await this.#operate(`/people/${name}/address`, { mail: `${name}@example.com` });
-      await this.#operate('/mail', { server: server.address, from: 'chat@example.com' });
+      await this.#cluster.operate(`/people/${name}/address`, { mail: `${name}@example.com` });
+      await this.#cluster.operate('/mail', { server: server.address, from: 'chat@example.com' });
       await expectOk(this.#ada, `admin|password-link|${name}`);
-      await this.#operate('/mail', { server: 'off' });
+      await this.#cluster.operate('/mail', { server: 'off' });
     } finally {
       server.close();
     }
@@ -170,9 +168,9 @@ export class Version7Scenario {
 
   /** The setting can only be turned on while single sign-on is on, and stays stored afterwards. */
   async #requireSso(): Promise<void> {
-    await this.#operate('/login', { issuer: 'on' });
-    for (const required of ['off', 'on']) await this.#operate('/login/required', { required });
-    await this.#operate('/login', { issuer: 'off' });
+    await this.#cluster.operate('/login', { issuer: 'on' });
+    for (const required of ['off', 'on']) await this.#cluster.operate('/login/required', { required });
+    await this.#cluster.operate('/login', { issuer: 'off' });
   }
 
   /** Gives one webhook three rooms, and removes one. Posts a text, and a thread's reply with two files. */
@@ -206,7 +204,7 @@ export class Version7Scenario {
   /** Imports a room with two lines, and deletes the older one. */
   async #deleteByDate(round: number): Promise<void> {
     const line = { by: 0, answersBeforeMs: 0, kind: 'text', reactions: [], file: null, isPinned: false };
-    await this.#operate('/import', {
+    await this.#cluster.operate('/import', {
       origin: `slack A-${round}`,
       beginning: { kind: 'room', name: `#archive-${round}`, topic: '', aside: '' },
       authors: [{ account: WAYNE, name: 'wayne' }],
@@ -224,7 +222,7 @@ export class Version7Scenario {
       },
     });
     await expectOk(this.#ada, `join|#archive-${round}`);
-    const { count } = await this.#operate('/messages/delete', { before: FIRST_KEPT_DAY });
+    const { count } = await this.#cluster.operate('/messages/delete', { before: FIRST_KEPT_DAY });
     if (count !== 1) throw new Error(`The deletion by date removed ${String(count)} messages instead of 1.`);
   }
 
@@ -242,12 +240,12 @@ export class Version7Scenario {
     );
     await expectOk(flo, `pin|${Number(first) + 1}`);
     const drop = await sendForId(flo, `3|${room}|firstdrop${round}`);
-    await this.#operate('/limits', { storedMessages: FLOOD_LIMIT });
+    await this.#cluster.operate('/limits', { storedMessages: FLOOD_LIMIT });
     await until('the flood removes its own first line', async () => {
       await expectOk(flo, ...Array.from({ length: 50 }, () => `3|${room}|drip`));
       return !(await flo.ask(`show|${drop}`)).join().includes('firstdrop');
     });
-    await this.#operate('/limits', { storedMessages: USUAL_LIMIT });
+    await this.#cluster.operate('/limits', { storedMessages: USUAL_LIMIT });
   }
 
   /** `account` is a name, or a name and a password. */
@@ -255,11 +253,5 @@ export class Version7Scenario {
     const user = await this.#cluster.connect('n3');
     await expectOk(user, `1|${account}`);
     return user;
-  }
-
-  async #operate(path: string, body: Readonly<Record<string, unknown>> = {}, method?: 'DELETE') {
-    const answer = await this.#cluster.operatorCommand(path, body, method);
-    if (answer === null) throw new Error(`${path} does not exist`);
-    return answer;
   }
 }

@@ -33,12 +33,8 @@ export class Version8Scenario {
     this.#cluster = cluster;
   }
 
-  /** Runs the part before the snapshots, or returns null for an older release. */
-  static async begin(cluster: ScenarioCluster): Promise<Version8Scenario | null> {
-    // Only a release with version 8 knows `follow`. The connection is not logged in, so nothing is stored.
-    const [answer = ''] = await (await cluster.connect('n1')).ask('follow|1|no');
-    if (answer.includes('is no command')) return null;
-
+  /** Runs the part before the snapshots. */
+  static async begin(cluster: ScenarioCluster): Promise<Version8Scenario> {
     const it = new Version8Scenario(cluster);
     await it.#storeAll();
     return it;
@@ -71,7 +67,7 @@ export class Version8Scenario {
   async #storeAll(): Promise<void> {
     // `push` returns the new length, which is this round's number.
     const round = this.#rounds.push(this.#rounds.length + 1);
-    await this.#operate('/settings', { teamName: `Équipe ${round}` });
+    await this.#cluster.operate('/settings', { teamName: `Équipe ${round}` });
     await this.#addAndFollow(round);
     await this.#inviteTeam(round);
     await this.#importOldName(round);
@@ -113,7 +109,7 @@ export class Version8Scenario {
   async #inviteTeam(round: number): Promise<void> {
     const addressOf = (name: string): string => `${name}${round}@example.com`;
     const inviteByOperator = (to: string) =>
-      this.#operate('/invitations/each', { to, days: 30, note: 'new' });
+      this.#cluster.operate('/invitations/each', { to, days: 30, note: 'new' });
 
     // The mail server never confirms this round's last email, which keeps the sending node waiting. Each
     // round therefore connects to another node.
@@ -132,18 +128,18 @@ export class Version8Scenario {
     await expectOk(await this.#cluster.connect('n3'), `register|${used?.code}|una${round}|secret`, 'bye');
 
     const server = await this.#cluster.openMailServer();
-    await this.#operate('/mail', { server: server.address, from: 'chat@example.com' });
+    await this.#cluster.operate('/mail', { server: server.address, from: 'chat@example.com' });
     await inviteByOperator(addressOf('accepted'));
     await untilListed('accepted', 'sent');
 
     server.confirms = false;
     await expectOk(abe, `admin|invite-team|theSeedOfTheTeamInRound${round}|${addressOf('unconfirmed')}`);
     await untilListed('unconfirmed', 'unsure');
-    await this.#operate('/mail', { server: 'off' });
+    await this.#cluster.operate('/mail', { server: 'off' });
   }
 
   async #importOldName(round: number): Promise<void> {
-    await this.#operate('/import', {
+    await this.#cluster.operate('/import', {
       origin: `slack O-${round}`,
       beginning: { kind: 'room', name: `#ops-${round}`, topic: '', aside: '' },
       oldName: `運用-${round}`,
@@ -194,11 +190,11 @@ export class Version8Scenario {
     for (let visits = 0; visits < FLOOD_VISITS; visits++)
       await expectOk(fay, `hook|${flooded}|${name}|${code}`, `unhook|${flooded}|${name}`);
 
-    await this.#operate('/limits', { storedMessages: FLOOD_LIMIT });
+    await this.#cluster.operate('/limits', { storedMessages: FLOOD_LIMIT });
     await until('the flood removes its own first post', async () =>
       (await fay.ask(`history|${home}`)).every((line) => !line.includes('the first drop')),
     );
-    await this.#operate('/limits', { storedMessages: USUAL_LIMIT });
+    await this.#cluster.operate('/limits', { storedMessages: USUAL_LIMIT });
 
     // The room ends with its last user. Otherwise its lines would disturb the next flood of version 7.
     await expectOk(fay, `leave|${flooded}`);
@@ -208,11 +204,5 @@ export class Version8Scenario {
     const user = await this.#cluster.connect('n3');
     await expectOk(user, `1|${name}`);
     return user;
-  }
-
-  async #operate(path: string, body: Readonly<Record<string, unknown>>) {
-    const answer = await this.#cluster.operatorCommand(path, body);
-    if (answer === null) throw new Error(`${path} does not exist`);
-    return answer;
   }
 }

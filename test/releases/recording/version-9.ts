@@ -30,23 +30,17 @@ export class Version9Scenario {
   /** The owner of #depot. */
   readonly #zed: Dialogue;
   /** It shares this scenario's identity provider. */
-  readonly #version11: Version11Scenario | null;
+  readonly #version11: Version11Scenario;
   readonly #rounds: number[] = [];
 
-  private constructor(cluster: ScenarioCluster, zed: Dialogue, version11: Version11Scenario | null) {
+  private constructor(cluster: ScenarioCluster, zed: Dialogue, version11: Version11Scenario) {
     this.#cluster = cluster;
     this.#zed = zed;
     this.#version11 = version11;
   }
 
-  /** Runs the part before the snapshots, or returns null for an older release. */
-  static async begin(
-    cluster: ScenarioCluster,
-    version11: Version11Scenario | null,
-  ): Promise<Version9Scenario | null> {
-    const limits = await (await fetch(`${cluster.urlOf('n1')}/limits`)).text();
-    if (!limits.includes('"whenFull"')) return null;
-
+  /** Runs the part before the snapshots. */
+  static async begin(cluster: ScenarioCluster, version11: Version11Scenario): Promise<Version9Scenario> {
     const zed = await cluster.connect('n1');
     await expectOk(zed, '1|zed', 'create|#depot');
     await expectOk(zed, `file|#depot|${await upload(zed, Buffer.alloc((7 / 8) * FILES_MB * MIB))}|`);
@@ -58,8 +52,8 @@ export class Version9Scenario {
 
   /** Call it right after the snapshots, because the floods of earlier versions need a chat that deletes. */
   async stopRefusing(): Promise<void> {
-    await this.#operate('/limits', { filesMB: 1_000 });
-    await this.#operate('/limits', { whenFull: 'delete-oldest' });
+    await this.#cluster.operate('/limits', { filesMB: 1_000 });
+    await this.#cluster.operate('/limits', { whenFull: 'delete-oldest' });
   }
 
   /** Repeats everything, so that the log after the snapshots has each command too. */
@@ -87,8 +81,8 @@ export class Version9Scenario {
     const round = this.#rounds.push(this.#rounds.length + 1);
 
     // The file lands in the limit's last eighth, so its sender is charged for it.
-    await this.#operate('/limits', { whenFull: 'refuse' });
-    await this.#operate('/limits', { filesMB: FILES_MB });
+    await this.#cluster.operate('/limits', { whenFull: 'refuse' });
+    await this.#cluster.operate('/limits', { filesMB: FILES_MB });
     await expectOk(this.#zed, `file|#depot|${await upload(this.#zed)}|`);
 
     await this.#abandonRooms(round);
@@ -110,8 +104,8 @@ export class Version9Scenario {
   async #abandonRooms(round: number): Promise<void> {
     await this.#abandon('kept', round);
     const lost = await this.#abandon('lost', round);
-    await this.#operate(`/abandoned-rooms/${lost}/restore`, { name: 'zed', as: `found-${round}` });
-    await this.#operate(`/abandoned-rooms/${await this.#abandon('junk', round)}`, {}, 'DELETE');
+    await this.#cluster.operate(`/abandoned-rooms/${lost}/restore`, { name: 'zed', as: `found-${round}` });
+    await this.#cluster.operate(`/abandoned-rooms/${await this.#abandon('junk', round)}`, {}, 'DELETE');
   }
 
   /** Deletes the last member of a room in which `zed` has written. Returns the room's number. */
@@ -120,7 +114,7 @@ export class Version9Scenario {
     await expectOk(await this.#createUser(owner), `create|${room}`);
     await expectOk(this.#zed, `join|${room}`, `3|${room}|worth keeping`, `leave|${room}`);
 
-    const { message } = await this.#operate(`/people/${owner}`, {}, 'DELETE');
+    const { message } = await this.#cluster.operate(`/people/${owner}`, {}, 'DELETE');
     const [, number] = /rooms restore (\d+)/.exec(String(message)) ?? [];
     if (number === undefined) throw new Error(`${room} was not kept: ${String(message)}`);
     return number;
@@ -135,18 +129,18 @@ export class Version9Scenario {
     await expectOk(spammer, `react|${await sendForId(this.#zed, `3|${room}|no thanks`)}|👎`);
     await expectOk(spammer, `create|${own}`, `hook|${own}|ad${round}|the-purged-code-of-round-${round}`);
 
-    await this.#operate(`/people/${name}/ban`, { reason: 'to be forgotten' });
-    await this.#operate(`/people/${name}/purge`, {});
-    await this.#operate(`/people/${name}`, {}, 'DELETE');
+    await this.#cluster.operate(`/people/${name}/ban`, { reason: 'to be forgotten' });
+    await this.#cluster.operate(`/people/${name}/purge`, {});
+    await this.#cluster.operate(`/people/${name}`, {}, 'DELETE');
   }
 
   /** An operator and a user each create a strict webhook. The user's posts while its creator is banned. */
   async #postWithStrictWebhook(round: number): Promise<void> {
-    await this.#operate('/webhooks', { room: `found-${round}`, name: `cron${round}`, strict: true });
+    await this.#cluster.operate('/webhooks', { room: `found-${round}`, name: `cron${round}`, strict: true });
 
     const [name, room, code] = [`hal${round}`, `#strict-${round}`, `the-strict-code-of-round-${round}`];
     await expectOk(await this.#createUser(name), `create|${room}`, `hook|${room}|qa${round}|${code}|strict`);
-    await this.#operate(`/people/${name}/ban`, { reason: 'has left' });
+    await this.#cluster.operate(`/people/${name}/ban`, { reason: 'has left' });
 
     const webhook = new WebhookClient(this.#cluster.urlOf('n2'), code);
     await webhook.edit(await webhook.post(room, 'unchanged'), 'unchanged');
@@ -156,9 +150,9 @@ export class Version9Scenario {
   async #inviteAddresses(round: number): Promise<void> {
     const [ivy, other] = [`ivy${round}`, `other${round}@example.com`];
     const server = await this.#cluster.openMailServer();
-    await this.#operate('/mail', { server: server.address, from: 'chat@example.com' });
+    await this.#cluster.operate('/mail', { server: server.address, from: 'chat@example.com' });
 
-    const { secret } = await this.#operate('/invitations', { to: `${ivy}@example.com` });
+    const { secret } = await this.#cluster.operate('/invitations', { to: `${ivy}@example.com` });
     await expectOk(await this.#cluster.connect('n3'), `register|${String(secret)}|${ivy}|secret`, 'bye');
 
     const abe = await this.#cluster.connect('n1');
@@ -167,10 +161,10 @@ export class Version9Scenario {
       `0|abe${round}123|${PASSWORD}`,
       `admin|invite|theAddressedCodeOfRound${round}|${other}`,
     );
-    await this.#operate(`/people/${ivy}/address`, { mail: other });
+    await this.#cluster.operate(`/people/${ivy}/address`, { mail: other });
 
-    await this.#operate('/invitations', { to: `shared${round}@example.com`, uses: 5 });
-    await this.#operate('/mail', { server: 'off' });
+    await this.#cluster.operate('/invitations', { to: `shared${round}@example.com`, uses: 5 });
+    await this.#cluster.operate('/mail', { server: 'off' });
   }
 
   /**
@@ -178,21 +172,21 @@ export class Version9Scenario {
    * reset. Single sign-on is off afterwards, so that a node that opens this data contacts no server.
    */
   async #unlink(round: number, provider: ConfigurableProvider): Promise<void> {
-    await this.#operate('/login', { issuer: provider.issuer, ...CLIENT, secret: 'expired' });
-    await this.#operate('/login/secret', { secret: CLIENT.secret });
-    await this.#operate('/login/unlink', { all: true });
+    await this.#cluster.operate('/login', { issuer: provider.issuer, ...CLIENT, secret: 'expired' });
+    await this.#cluster.operate('/login/secret', { secret: CLIENT.secret });
+    await this.#cluster.operate('/login/unlink', { all: true });
 
     for (const name of ['sue', 'sid', 'sal']) {
       const vouch = await this.#signOn(provider, `${name}${round}`);
       await expectOk(await this.#cluster.connect('n1'), `vouch|${vouch}`, 'bye');
     }
-    await this.#operate('/login/unlink', { name: `sid${round}` });
-    await this.#operate(`/people/sal${round}/password`, { revokeAll: true });
-    await this.#version11?.linkByPassword(`lin${round}`, await this.#signOn(provider, `lin${round}`));
+    await this.#cluster.operate('/login/unlink', { name: `sid${round}` });
+    await this.#cluster.operate(`/people/sal${round}/password`, { revokeAll: true });
+    await this.#version11.linkByPassword(`lin${round}`, await this.#signOn(provider, `lin${round}`));
 
     // This leaves `sue` linked to a former issuer.
-    await this.#operate('/login', { issuer: `${provider.issuer}/moved`, ...CLIENT });
-    await this.#operate('/login', { issuer: 'off' });
+    await this.#cluster.operate('/login', { issuer: `${provider.issuer}/moved`, ...CLIENT });
+    await this.#cluster.operate('/login', { issuer: 'off' });
   }
 
   /** Returns the arguments of `vouch`. */
@@ -220,19 +214,19 @@ export class Version9Scenario {
   /** Adds a member that never starts, and removes it. No node listens at `address`. */
   async #retireFolder(round: number, address: string): Promise<void> {
     const folderId = `${round}`.repeat(32);
-    await this.#operate('/members', { id: 'n4', peer: address, client: address, http: address, folderId });
-    await this.#operate('/members/n4', {}, 'DELETE');
+    await this.#cluster.operate('/members', {
+      id: 'n4',
+      peer: address,
+      client: address,
+      http: address,
+      folderId,
+    });
+    await this.#cluster.operate('/members/n4', {}, 'DELETE');
   }
 
   async #createUser(name: string): Promise<Dialogue> {
     const user = await this.#cluster.connect('n3');
     await expectOk(user, `1|${name}`);
     return user;
-  }
-
-  async #operate(path: string, body: Readonly<Record<string, unknown>>, method?: 'DELETE') {
-    const answer = await this.#cluster.operatorCommand(path, body, method);
-    if (answer === null) throw new Error(`${path} does not exist`);
-    return answer;
   }
 }

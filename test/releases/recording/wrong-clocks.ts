@@ -52,8 +52,8 @@ export async function storeWrongClocks(cluster: ScenarioCluster): Promise<void> 
 /** Lets time pass until the user gets an email about missed messages. */
 async function skipUntilEmailed(cluster: ScenarioCluster, name: string): Promise<void> {
   const server = await cluster.openMailServer();
-  await cluster.operatorCommand(`/people/${name}/address`, { mail: `${name}@example.com` });
-  await cluster.operatorCommand('/mail', { server: server.address, from: 'chat@example.com' });
+  await cluster.operate(`/people/${name}/address`, { mail: `${name}@example.com` });
+  await cluster.operate('/mail', { server: server.address, from: 'chat@example.com' });
 
   for (const skipMs of SKIPS_MS) {
     await sleep(SCAN_MS);
@@ -61,5 +61,5 @@ async function skipUntilEmailed(cluster: ScenarioCluster, name: string): Promise
   }
   await until(`${name} has an email`, () => server.mails.length > 0);
 
-  await cluster.operatorCommand('/mail', { server: 'off' });
+  await cluster.operate('/mail', { server: 'off' });
 }
