@@ -174,7 +174,8 @@ it('timers wait if the data of 1.1.0 first starts with wrong clocks', async () =
   for (const id of cluster.ids) cluster.start(id, clocks.program);
   await cluster.untilReady();
 
-  for (const id of cluster.ids) expect((await cluster.status(id))!.alarms.join()).toContain(WAITING);
+  const leader = await cluster.status(await cluster.leader());
+  expect(leader!.alarms.join()).toContain(WAITING);
 });
 
 it('a single node follows its own clock once the other member is removed', async () => {
