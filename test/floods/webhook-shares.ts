@@ -114,7 +114,7 @@ export class WebhookShares {
 
     // History may take half of `storedMessages`.
     const storedMessages = 2 * (messages + eventLines + SHARE.messages);
-    const filesMB = Math.ceil(files!.bytes / MIB) + SHARE.filesMB;
+    const filesMB = Math.ceil(files.bytes / MIB) + SHARE.filesMB;
     await stage.operate(['/limits', { storedMessages, filesMB, filesOfSenderMB: 1, fileMB: 1 }]);
   }
 

@@ -101,7 +101,7 @@ export const passwordResets: QueueUnderTest = {
     return {
       meter: () => resets.meter,
       offer({ id, bytes }) {
-        const request = { id: randomUUID(), mail: 'x'.repeat(bytes) };
+        const request = { id: randomUUID(), mail: 'x'.repeat(bytes), credentialVersion: 1 };
         resets.receive(JSON.stringify({ kind: 'requested', request, afterMs: 1_000 }));
         waiting.push({ id, requestId: request.id });
       },
@@ -148,7 +148,7 @@ const openNotifications =
       views: {
         integrations: () => integrations,
         conversations: () => conversations,
-        people: () => null,
+        people: () => ({ at: () => null }),
       } as never,
       submit: () => undefined,
       warn: () => undefined,

@@ -51,7 +51,7 @@ function busyRoom(onPongDue: (nowMs: number, line: string, client: SimulatedIrcC
       // The messages after the one in the client's last receipt are unconfirmed.
       const [, upTo] = /upto-(\d+)/.exec(client.lastReceipt) ?? [];
       confirmed = Math.max(confirmed, Number(upTo ?? 0));
-      const { last = 0 } = harness.cluster.machine.conversations() ?? {};
+      const { last } = harness.cluster.machine.conversations();
       if (confirmed > 0) peak.unconfirmed = Math.max(peak.unconfirmed, last - confirmed);
     }
   };

@@ -7,6 +7,7 @@ import { NEWEST } from '../../../src/chat/version-table.ts';
 import type { PipeHarness } from './pipe-harness.ts';
 
 type Entry = Parameters<ChatMachine['apply']>[0];
+const isCommand = (entry: object): entry is Entry => 'start' in entry;
 
 /**
  * Runs `build`, which creates a chat and uses it. Then replays that chat's log under an older version of the
@@ -30,7 +31,7 @@ export function storedUnder<Built>(
   older.genesis(limits);
   older.behaviourChanged(version);
   for (const entry of entries.toSorted((a, b) => a.index - b.index)) {
-    if ('start' in entry) expect(older.apply(withOwnProof(older, entry)).kind).not.toBe('unreadable');
+    if (isCommand(entry)) expect(older.apply(withOwnProof(older, entry)).kind).not.toBe('unreadable');
     else older.incarnationChanged(entry);
   }
   older.behaviourChanged(NEWEST);

@@ -45,7 +45,7 @@ class Threads extends Team {
 
   async mentionsInEmail(): Promise<number> {
     const [room] = this.#views.conversationsOf(this.account('ann'));
-    return (await runView(this.#views.fullChat(this.account('ann'), room!, 'unseen')))!.notifications!
+    return (await runView(this.#views.fullChat(this.account('ann'), room!, 'unseen')))!.notifications
       .mentions;
   }
 

@@ -6,12 +6,8 @@ import type { HookView } from '../../../src/chat/views/hook-view.ts';
 export const STUB_HOOK: HookView = {
   bot: { index: accountIndex(7), name: 'build-bot' },
   creator: null,
-  hasCreatorShares: false,
   ban: null,
-  hasRichPosts: false,
   posts: {
-    areWhole: false,
-    areEditable: false,
     admits: () => true,
     findPending: () => undefined,
     beginsWithFile: () => false,
