@@ -14,6 +14,7 @@ import type { IntegrationViews } from '../../../src/chat/views/integration-views
 import { statusSource, type StatusParts } from '../../../src/node/monitoring/node-status-source.ts';
 import { HEALTH } from '../../transport/http/stub-status.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import { emptyStatus, type NodeSnapshot } from '../../../src/raft/driver/node-status.ts';
 import { initialMember } from '../../../src/raft/driver/members-payload.ts';
 
@@ -47,7 +48,8 @@ function source(
     forgotCluster: false,
   };
   const fullStatus = {
-    ...emptyStatus(self, '00', null, 1),
+    ...emptyStatus(self, '00', null, FLOOR),
+    versions: { writes: FLOOR, behaviour: FLOOR, highestReadable: FLOOR },
     clusterId: 'cd',
     members,
     leader: n2,
@@ -163,6 +165,8 @@ describe('statusSource warnings', () => {
 });
 
 describe('statusSource readiness', () => {
+  const BELOW_FLOOR = { versions: { writes: 5, behaviour: 5, highestReadable: FLOOR } };
+
   it.each<[string, Partial<NodeSnapshot>, string]>([
     ['before bootstrap', { clusterId: null, waitingFor: 'n3' }, 'waiting for n3'],
     ['without a leader', { leader: null }, 'no leader is known'],
@@ -178,6 +182,7 @@ describe('statusSource readiness', () => {
     ],
     ['while it catches up', { commitIndex: 9, appliedIndex: 7 }, 'catching up: 7 of 9 applied'],
     ['before it is admitted', { incarnation: null }, 'not yet admitted by the cluster'],
+    ['below the floor', BELOW_FLOOR, expect.stringContaining(`switch from data format 5 to ${FLOOR}`)],
   ])('is false, with the reason, %s', (_, raftStatus, why) => {
     expect(source(raftStatus).ready()).toEqual({ ready: false, why });
   });
@@ -196,6 +201,7 @@ describe('statusSource readiness', () => {
   it.each<[string, Partial<NodeSnapshot>, boolean]>([
     ['once the contact is lost', {}, true],
     ['before the node is admitted', { incarnation: null }, false],
+    ['below the floor', BELOW_FLOOR, false],
     ['while it recovers', { standing: 'recovering' }, false],
   ])('is false %s, even if the caller accepts an election', (_, raftStatus, isLost) => {
     const contact = { isContactInDoubt: () => isLost, isContactLost: () => isLost };
