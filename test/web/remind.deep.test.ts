@@ -132,7 +132,7 @@ describe('/remind (needs Chromium)', () => {
     await page.getByText('Your reminder is set for').waitFor();
   });
 
-  it('is not offered as a message after a reload without a connection', async () => {
+  it('opens its dialog, and is not offered as a message, after a reload without a connection', async () => {
     const cached = await Person.open(cluster, 'n1', mia.name, browser);
     page = cached.page;
     await cached.signIn();
@@ -144,7 +144,7 @@ describe('/remind (needs Chromium)', () => {
     await page.context().setOffline(true);
     await page.reload();
     await composer().press('Enter');
-    await page.getByText('Not connected yet.').waitFor();
+    await expect.poll(() => dialog().getByRole('textbox').first().inputValue()).toMatch(/^resign/);
     expect(await button('Send as message').count()).toBe(0);
     expect(await composer().inputValue()).toBe('/remind me to resign tomorrow');
   });

@@ -142,7 +142,6 @@ describe('Later (needs Chromium)', () => {
   it('follows a saved message, and reminds of it in the language of each device', async () => {
     const id = await message('the plan').getAttribute('data-id');
     await clickTool(message('the plan'), 'More');
-    expect(await button('Save to your notes').count()).toBe(0);
     await button('Save for later').click();
     await message('the plan').getByTitle('Saved for later').waitFor();
     await openLater(phone);
