@@ -68,6 +68,9 @@ const AUTOMATIC_COMMANDS: ReadonlySet<string> = new Set(['logout', 'delivered', 
  * implements docs/reference/protocol.md as simply as possible, and shares only the command and result types
  * with the real state machine. For everything else, it takes the result of a real machine that applied the
  * same command.
+ *
+ * The simulator uses it only from the floor on. It also decides commands under older versions, for the tests
+ * in `test/chat` that replay random old logs, and then check what users see of that data.
  */
 export class ReferenceChat {
   readonly state: ReferenceState;
