@@ -103,6 +103,8 @@ describe('a node below the floor', () => {
     await cluster.untilNewestRules();
     await cluster.untilReady();
 
+    // Only a node at the floor compares its file with the log, whose addresses are those of the recording.
+    await until('n3 compares the members', async () => (await cluster.status('n3'))?.disagreement);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
     await expectStoredData(contentsOf('1.1.0'), async () => new Dialogue(await cluster.connect('n3')));
   });

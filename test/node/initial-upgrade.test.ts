@@ -95,6 +95,13 @@ describe('InitialUpgrade', () => {
     expect(state).toEqual(FINISHED);
   });
 
+  it('raises the version although an operator has already set the limits', () => {
+    const { state, run } = newCluster();
+    state.limits = IN_FILE;
+    run({ isFirstStart: true });
+    expect(state).toEqual({ ...FINISHED, whenFull: 'delete-oldest' });
+  });
+
   it("keeps an operator's choice when a node returns that missed the end", () => {
     const { state, run } = newCluster();
     run({ isFirstStart: true, commits: 0 });
