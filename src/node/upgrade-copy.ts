@@ -1,8 +1,9 @@
 /*
- * The rise to the floor is automatic, and no older release opens the data afterwards. A container or a reboot
- * can start it without anybody's decision, or a backup. So before a node first writes to the data of an older
- * cluster, it copies the log and the snapshots to `before-upgrade-INDEX`, inside its data folder. The index
- * is that of the copy's last entry. Only an operator deletes the copy, or moves it back.
+ * The rise to the floor is automatic, and the release that stored the data may not open it afterwards. A new
+ * container or a reboot can start that rise before anybody has made a backup. So before a node first writes
+ * to the data of an older cluster, it copies the log and the snapshots to `before-upgrade-INDEX`, inside its
+ * data folder. The index is that of the copy's last entry. Only an operator deletes the copy, or moves it
+ * back.
  */
 
 import { constants, readdirSync } from 'node:fs';
@@ -14,9 +15,9 @@ import { TEMP_SUFFIX, adoptPath, syncFolder } from '../disk/durable-files.ts';
 import { readDataBelow } from '../raft/runtime/stored-version.ts';
 import { isLogOrSnapshot } from '../raft/storage/folder-identity.ts';
 import { dropCoveredLog } from '../raft/storage/open-folder.ts';
+import { UPGRADE_GUIDE } from '../status/node-status.ts';
 
 const PREFIX = 'before-upgrade-';
-const GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
 
 /**
  * Copies an older cluster's data, unless a copy has it already. Call it while the folder is locked.
@@ -27,8 +28,8 @@ export async function copyBeforeUpgrade(disk: Disk, folder: string, nodeId: stri
   const data = await readDataBelow(disk, FLOOR);
   if (data === null) return null;
 
-  // Below the floor, this release adds no command. So a restart finds its copy, whereas data on which the
-  // older release has run again gets a new one.
+  // Below the floor, this release adds no command, so a restart finds the copy complete. If an older
+  // release has added commands since, the data gets another copy.
   if (copiedIndexes(folder).some((index) => index >= data.lastChangeIndex)) return null;
 
   const copy = join(folder, `${PREFIX}${data.lastIndex}`);
@@ -85,7 +86,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
 export function upgradeCopyWarnings(folder: string): readonly string[] {
   return copiedIndexes(folder).map(
     (index) =>
-      `${PREFIX}${index} in the data folder has the chat from before the upgrade. Delete it once you have a new backup, and will not go back. See ${GUIDE}`,
+      `${PREFIX}${index} in the data folder has the chat from before the upgrade. Delete it once you have a new backup, and will not go back. See ${UPGRADE_GUIDE}`,
   );
 }
 

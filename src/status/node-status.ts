@@ -9,6 +9,9 @@ import type { WhenFull } from '../chat/state/when-full.ts';
 import type { FilesStatus } from './cluster-events.ts';
 import type { NightlyBackupStatus } from './nightly-backup.ts';
 
+/** The steps for a cluster below the floor of the rules. Warnings and commands refer to them. */
+export const UPGRADE_GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
+
 /** What a node reports about itself at `/status`. All of it is the view of this node at this moment. */
 export interface NodeStatus {
   readonly node: string;

@@ -195,7 +195,8 @@ export async function findNodes(options: ClusterOptions): Promise<BackupNodes> {
   // nodes of other clusters count as down. With `--ask`, the node at that address decides which one is meant.
   const askedAddress = parseAddress(options.ask ?? '');
   const asked = askedAddress === undefined ? null : await statusAt(askedAddress, credentials);
-  const splitAdvice = asked === null ? splitClusterAdvice(runningNodes(found)) : null;
+  const splitAdvice =
+    asked === null ? splitClusterAdvice(runningNodes({ answers: withTooOldAsDown(found.answers) })) : null;
   if (splitAdvice !== null)
     throw new CliError(`nothing was saved, because the nodes belong to different clusters: ${splitAdvice}.`);
 

@@ -4,10 +4,8 @@
  */
 
 import { FLOOR } from '../../chat/version-table.ts';
-import type { NodeStatus } from '../../status/node-status.ts';
+import { UPGRADE_GUIDE, type NodeStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from './query-node.ts';
-
-export const UPGRADE_GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
 
 export const isTooOld = ({ versions }: Pick<NodeStatus, 'versions'>): boolean =>
   versions.highestReadable < FLOOR;
