@@ -470,7 +470,6 @@ export class ClientSession {
     }
 
     if (command.purpose.kind === 'login-check') {
-      // An old cluster lacks the query. By now it has sent any notice of a logout, which then has to do.
       if (code === 'denied') this.#shown.loggedOut();
       this.#renewal.onLoginChecked();
       return NO_ACTION;

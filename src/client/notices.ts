@@ -36,7 +36,7 @@ export type Change =
   /**
    * The state of the account's Activity, its list of mentions and thread replies. All entries up to
    * `readUpTo` are read, and so are the single entries in `opened`. `muted` has the first messages of muted
-   * threads. Sent from version 6 of the rules on.
+   * threads.
    */
   | {
       readonly kind: 'activity-marks';
@@ -55,7 +55,7 @@ export type Change =
       /** Single entries that are read, and that `opened` is too short for. */
       readonly openedOlder?: readonly number[] | undefined;
     }
-  /** This person's notifications are paused now, or no longer. Sent from version 8 of the rules on. */
+  /** This person's notifications are paused now, or no longer. */
   | { readonly kind: 'paused'; readonly name: string; readonly isPaused: boolean }
   /** The results of `client.chats()` and `client.rooms()` may have changed, so reload them. */
   | { readonly kind: 'chats' }

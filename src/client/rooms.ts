@@ -12,9 +12,9 @@ export interface Room {
   readonly name: string;
   /** A name for display, without `#`. */
   readonly displayName?: string;
-  /** The user who sent the account's pending invitation. From version 6 of the rules on. */
+  /** The user who sent the account's pending invitation. */
   readonly invitedBy?: string;
-  /** The user who added the account to the room. From version 8 of the rules on. */
+  /** The user who added the account to the room. */
   readonly addedBy?: string;
   /** Set if the account was added, and has neither marked the room as read nor written there. */
   readonly isUnopened?: true;
@@ -22,7 +22,7 @@ export interface Room {
   readonly entry: 'open' | 'invited';
   /** How many accounts are in it, including webhooks' bots. */
   readonly members: number;
-  /** How many of the members are webhooks' bots, if there are any. From version 8 of the rules on. */
+  /** How many of the members are webhooks' bots, if there are any. */
   readonly hooks?: number;
   /** How many of the members are guests, if there are any. */
   readonly guests?: number;
@@ -65,7 +65,7 @@ export interface Member {
   readonly isOnline: boolean;
   /** Present for a guest. */
   readonly isGuest?: true;
-  /** The ID of their picture, which nodes serve at `/files/ID/picture`. From version 6 of the rules on. */
+  /** The ID of their picture, which nodes serve at `/files/ID/picture`. */
   readonly picture?: string;
 }
 
@@ -73,7 +73,7 @@ export interface Member {
 export interface Outsider {
   readonly name: string;
   readonly is: 'invited' | 'removed' | 'banned';
-  /** Who sent the invitation. From version 6 of the rules on. */
+  /** Who sent the invitation. */
   readonly invitedBy?: string;
 }
 
@@ -96,7 +96,7 @@ export type NotifyLevel = 'all' | 'mentions' | 'none';
 export interface Chat {
   /** `#room`, or the name of the other person. */
   readonly name: string;
-  /** The room's display name, if it has one, without `#`. From version 6 of the rules on. */
+  /** The room's display name, if it has one, without `#`. */
   readonly displayName?: string;
   /** The ID of the newest message. */
   readonly last: number;

@@ -84,7 +84,7 @@ describe('by default', () => {
 describe('with fileAccess=login', () => {
   it('settings names what stops working, and warns with doctor of logins that anybody can get', async () => {
     const turnedOn = await cli('settings', 'fileAccess=login');
-    expect(turnedOn).toContain("and webhooks' scripts, can no longer download");
+    expect(turnedOn).toContain("Webhooks' scripts can no longer download");
     for (const output of [turnedOn, await conclave.report(cluster, 'doctor')])
       expect(output).toMatch(/sign-up is open[^]*new accounts without a password/);
 

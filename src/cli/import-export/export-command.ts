@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { writeMattermost } from '../../import-export/mattermost-writer.ts';
 import { countWithNoun, truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
-import { viewsOf } from '../../node/backups/saved-views.ts';
+import { raiseForViews } from '../../node/backups/saved-views.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder, checkBackupFiles, type CheckedFiles } from '../../node/backups/backup-files.ts';
 import { describeFaults, describeLost } from '../admin/describe-files.ts';
@@ -26,7 +26,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   refuseFolder(backup);
   const snapshot = locateBackup(backup);
   const saved = await readBackup(snapshot, backup);
-  const chat = viewsOf(saved).exportViews();
+  const chat = raiseForViews(saved).exportViews();
   const folder = backupFilesFolder(snapshot);
   const checked = await checkBackupFiles(saved, snapshot);
   if (checked.unreadable.length > 0)

@@ -70,7 +70,7 @@ export class ScriptSender {
 
   /** Sends a line, and hides from the script that its client is a device. */
   async #sendOnce(line: string): Promise<ClientReply> {
-    // An old cluster has no devices, so there is nothing to hide.
+    // A client from a program's state file is no device, so there is nothing to hide.
     if (this.#client.as !== 'device') return this.#client.send(line);
 
     // A device is pushed its mailbox at the login, so reading it would print the same messages again.

@@ -30,7 +30,7 @@ import { THIS_RELEASE } from '../release.ts';
 
 /** A chat loaded from a data folder or a backup, without a running node. */
 export interface SavedChat {
-  /** In the stored version of the rules. Get its views from `viewsOf`. */
+  /** In the stored version of the rules. Get its views from `raiseForViews`. */
   readonly machine: ChatMachine;
   /** Applies log entries to `machine`, and knows the last one applied. */
   readonly applier: Applier<unknown>;

@@ -10,12 +10,14 @@ import type { SavedChat } from './saved-chat.ts';
 type SavedViews = Pick<ChatMachine, 'people' | 'integrations' | 'files' | 'exportViews'>;
 
 /** Raising a chat changes its hash, so compare that first. Its `applier` keeps the stored version. */
-export function viewsOf({ machine }: SavedChat): SavedViews {
+export function raiseForViews({ machine }: SavedChat): SavedViews {
   machine.behaviourChanged(FLOOR);
   return machine;
 }
 
-/** Whether `viewsOf` has raised the chat. No log has that step, so such a chat must never be written. */
+/**
+ * Whether `raiseForViews` has raised the chat. No log has that step, so such a chat must never be written.
+ */
 export const isRaised = ({ machine, applier }: SavedChat): boolean =>
   machine.rulesVersion > applier.versions.behaviour;
 

@@ -21,8 +21,9 @@ export interface DataExtent {
 }
 
 /**
- * Returns null if the folder's snapshot or log reaches this version of the rules, or if it has neither a
- * snapshot nor a command. Throws like `readFolder`, but leaves a damaged identity to the folder's repair.
+ * Returns the extent of the folder's data, if all of it is below this version of the rules. Returns null if
+ * its snapshot or log reaches the version, or if it has neither a snapshot nor a command. Throws like
+ * `readFolder`, but leaves a damaged identity to the folder's repair.
  */
 export async function readDataBelow(disk: DiskReader, version: number): Promise<DataExtent | null> {
   const identity = intactIdentityOf(disk);
@@ -36,13 +37,13 @@ export async function readDataBelow(disk: DiskReader, version: number): Promise<
   // Every start comes here, so the usual cases must not read everything. A snapshot begins with its version,
   // and a cluster reaches its first release's version in its first entries.
   const newestSnapshot = disk.list().findLast(isSnapshotFileName);
-  const isSettled =
+  const beginningReaches =
     newestSnapshot === undefined
       ? logReaches(readLog(withFirstSegmentOnly(disk), identity, 'of-short-log').entries)
       : await snapshotReaches(newestSnapshot);
-  if (isSettled) return null;
+  if (beginningReaches) return null;
 
-  // This snapshot is another one if the newest is damaged.
+  // If the newest snapshot is damaged, `readLog` falls back to an earlier one, so check that too.
   const { snapshot, entries } = readLog(disk, identity, 'of-short-log');
   if (logReaches(entries) || (snapshot !== null && (await snapshotReaches(snapshot.name)))) return null;
 

@@ -36,7 +36,7 @@ const ROUTES_BELOW_FLOOR: ReadonlySet<string> = new Set([
   '/upgrade',
   '/snapshot',
 
-  // The pages' files. The chat page then waits for its connection.
+  // `*` is the one route that serves the pages' files. The chat page then waits for its connection.
   '/nodes',
   '*',
 ]);
@@ -55,7 +55,8 @@ export function addFloorGate(
     const { url = '' } = routeOptions;
     if (is404 || ROUTES_BELOW_FLOOR.has(url) || ROUTES_BELOW_FLOOR.has(`${method} ${url}`)) return next();
 
-    // A linearizable read succeeds only from the floor on. Operators' commands retry the code `no-leader`.
+    // `isCurrentWithin` needs a linearizable read, which `PipeService.readSafe` fails below the floor.
+    // Operators' commands retry the code `no-leader`.
     const code = routeOptions.config.admits === 'anyone' ? 'unavailable' : 'no-leader';
     void source.isCurrentWithin(CATCH_UP_TIMEOUT_MS).then((isCurrent) => {
       if (isCurrent) next();

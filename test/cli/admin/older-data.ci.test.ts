@@ -11,7 +11,7 @@ import { restoreCommand } from '../../../src/cli/admin/restore.ts';
 import { exportCommand } from '../../../src/cli/import-export/export-command.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { createClusterFrom, readNodeFolder } from '../../../src/node/backups/saved-chat.ts';
-import { viewsOf } from '../../../src/node/backups/saved-views.ts';
+import { raiseForViews } from '../../../src/node/backups/saved-views.ts';
 import { isSnapshotFileName } from '../../../src/raft/storage/snapshot-file.ts';
 import { unpackData } from '../../releases/stored-release.ts';
 import { portsForTest } from '../../support/ports-for-test.ts';
@@ -74,7 +74,7 @@ it('raises an older chat for its views, and then refuses to write it', async () 
   const { folder, config } = await unpack('0.1.0');
   const chat = (await readNodeFolder(join(folder, 'data/n1')))!;
 
-  expect(viewsOf(chat).files().count).toBe(0);
+  expect(raiseForViews(chat).files().count).toBe(0);
   expect([chat.machine.rulesVersion, chat.applier.versions.behaviour]).toEqual([FLOOR, 1]);
 
   const path = join(folder, 'new');

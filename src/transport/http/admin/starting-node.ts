@@ -1,6 +1,6 @@
 /*
- * Just after its start, a node looks like one of a cluster that was never upgraded. It replays its log from
- * older rules on, and a new cluster begins at version 1. Operators' requests wait for that moment to pass.
+ * Just after its start, a node looks like one of a cluster that was never upgraded. Its replay, or a new
+ * cluster, reaches the floor before the newest rules. Operators' requests wait for that moment to pass.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

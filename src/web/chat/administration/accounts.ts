@@ -1,6 +1,6 @@
 /*
  * The list of all accounts, which only administrators get. A line is
- * `ann|bot=no;created=TIME;login=never;address=none|Anna Müller`. Nodes of 0.7 do not have this list.
+ * `ann|bot=no;created=TIME;login=never;address=none|Anna Müller`.
  */
 
 import { readPerson, type Person } from '../../../client/people.ts';

@@ -42,7 +42,7 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
     });
   };
 
-  // A node of 0.7 does not report whether a link can work, so it is offered there, and may be refused.
+  // Without the list of accounts, it is unknown whether a link can work. It is offered, and may be refused.
   const offersLink = !isDeactivated && account.canGetPasswordLink !== false;
   const forReaders = <span class="for-readers"> {shown}</span>;
   return (
