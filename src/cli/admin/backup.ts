@@ -16,6 +16,7 @@ import { filesText } from '../../status/file-copies.ts';
 import { CliError, EXIT, printError, describeChat, printLines, shellPath, formatSize } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { clusterIdOf, runningNodes, statusAt, withinCluster } from '../api/one-cluster.ts';
+import { withTooOldAsDown } from '../api/too-old.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { splitClusterAdvice } from '../diagnose/split-clusters.ts';
 import {

@@ -8,7 +8,7 @@ import { UPGRADE_GUIDE, type NodeStatus } from '../../status/node-status.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 import { isTooOld } from '../api/too-old.ts';
-import { systemdTemplate } from '../output.ts';
+import { CliError, systemdTemplate } from '../output.ts';
 
 /**
  * @throws {CliError} with the steps that upgrade the cluster, if it is below the floor. They use only
