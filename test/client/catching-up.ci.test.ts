@@ -60,7 +60,7 @@ async function createRoomWithMember(
 /** The server's record of this user's conversation, with its unread count. */
 function chatOf(name: string, conversation: string) {
   const account = chat.machine.credentialById(`${name}123`)!.account;
-  return blocking(chat.machine.conversations()!).chatByName(account, conversation)!;
+  return blocking(chat.machine.conversations()).chatByName(account, conversation)!;
 }
 
 const terminal = (options: { readonly stateFile?: string } = {}) =>
@@ -201,6 +201,6 @@ describe('catch-up of the terminal chat', () => {
     await pipedChat({ nodes: nodes() }, { input, output, errors: new PassThrough() });
 
     const account = chat.machine.credentialById('sam123')!.account;
-    expect(chat.machine.conversations()!.unreceived(account)).toHaveLength(1);
+    expect(chat.machine.conversations().unreceived(account)).toHaveLength(1);
   });
 });

@@ -39,7 +39,7 @@ function setUp(options: Partial<ClientMachineOptions> = {}, pipeOptions: Partial
     }
   };
   const { machine } = chat.cluster;
-  const mailbox = () => machine.conversations()!.unreceived(machine.credentialById('ann123')!.account);
+  const mailbox = () => machine.conversations().unreceived(machine.credentialById('ann123')!.account);
   return { chat, ann, bob, write, written, mailbox };
 }
 
@@ -300,7 +300,7 @@ describe('a device that falls far behind, on a slow connection', () => {
       const isInGap = (id: number): boolean => ann.gaps.some(({ after, upTo }) => id > after && id <= upTo);
       const writeOne = (to: string): void => {
         write(to);
-        lines.push({ id: chat.cluster.machine.conversations()!.last, to, text: written.at(-1)! });
+        lines.push({ id: chat.cluster.machine.conversations().last, to, text: written.at(-1)! });
       };
       let isStalledInGap = false;
 
@@ -376,7 +376,7 @@ describe('pings', () => {
     const reader = new HarnessDevice(chat, { as: 'program' });
     reader.run('2', '4|ann123');
     const { machine } = chat.cluster;
-    const unreceived = () => machine.conversations()!.unreceived(machine.credentialById('ann123')!.account);
+    const unreceived = () => machine.conversations().unreceived(machine.credentialById('ann123')!.account);
     expect(unreceived()).toHaveLength(1);
 
     reader.pass(pingMs);

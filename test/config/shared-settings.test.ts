@@ -161,7 +161,7 @@ it('applies only the first migration, and rejects changes that exceed the size l
   );
 
   const { machine } = users.chat;
-  expect(Object.fromEntries(machine.people()?.sharedSettings ?? [])).toEqual({ movedFrom: '"n1"', a: '2' });
+  expect(Object.fromEntries(machine.people().sharedSettings ?? [])).toEqual({ movedFrom: '"n1"', a: '2' });
   // The incrementally updated state hash is still correct.
   expect(machine.recomputeHash()).toBe(machine.stateHash());
 });

@@ -92,7 +92,7 @@ describe('GET /metrics', () => {
     const metrics = await scrape('n1');
     const stdout = await conclave.report(cluster, 'status', '--json');
     const { nodes } = JSON.parse(stdout) as { nodes: readonly { status: NodeStatus }[] };
-    const { usedBytes, limitBytes } = nodes.find(({ status }) => status.node === 'n1')!.status.caches!;
+    const { usedBytes, limitBytes } = nodes.find(({ status }) => status.node === 'n1')!.status.caches;
     expect(usedBytes).toBeGreaterThan(0);
     expect(usedBytes).toBeLessThan(limitBytes);
     expect(metricValue(metrics, 'conclave_caches_used_bytes')).toBeGreaterThan(0);

@@ -65,7 +65,7 @@ describe('NodeFiles', () => {
     const askForTicket = () =>
       new Promise<UploadTicketAnswer>((done) => files.issueUploadTicket(users.account('ann'), 10, done));
 
-    expect(users.chat.machine.files()?.uploadKey).toBe('key');
+    expect(users.chat.machine.files().uploadKey).toBe('key');
     expect(await askForTicket()).toMatchObject({ code: 'unavailable' });
 
     users.do('ann', send('ann', 'hi'));

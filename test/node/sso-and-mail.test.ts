@@ -30,7 +30,7 @@ test('notifies the old email address when an account changes to a different one'
   };
 
   chat.createUser('ann');
-  const account = chat.cluster.machine.people()!.byName('ann')!.account;
+  const account = chat.cluster.machine.people().byName('ann')!.account;
   const setAddress = (mail: string): void => {
     node.submitLinkCommand({ kind: 'set-mail', account, mail }, () => undefined);
     chat.settle();
@@ -96,7 +96,7 @@ test('records a reminder email in the log before the mail server confirms it', a
 
   // Ann goes offline with an email address, and then gets a message.
   chat.createUser('ann').send('bye');
-  const { account } = views.people()!.byName('ann')!;
+  const { account } = views.people().byName('ann')!;
   submit({ kind: 'set-mail', account, mail: 'ann@example.com' }, () => undefined);
   chat.createUser('bob').send('3|ann|hello');
 
@@ -112,7 +112,7 @@ test('records a reminder email in the log before the mail server confirms it', a
       .poll(() => server.mails, { timeout: 30_000 })
       .toMatchObject([{ greeting: 'chat.example.org' }]);
     // Ann is no longer due a reminder, so it has been recorded.
-    expect(views.people()?.emailCandidates(0)).toEqual([]);
+    expect(views.people().emailCandidates(0)).toEqual([]);
   } finally {
     clock.mockRestore();
     server.close();

@@ -47,13 +47,13 @@ beforeEach(async () => {
   const shared = { key: () => 'a key of all nodes', site: () => SITE, nowMs: () => nowMs };
   logins = new SingleSignOn({
     ...shared,
-    provider: () => machine.people()?.provider ?? null,
+    provider: () => machine.people().provider ?? null,
     client: new ProviderClient(RIGHT_CLOCK, provider.ca),
   });
   accountMail = new AccountMail({
     ...shared,
     views: machine,
-    server: () => machine.people()?.mailServer ?? null,
+    server: () => machine.people().mailServer ?? null,
     mailer: { send: async (_server, { text }) => void emails.push(text) },
     warn: () => undefined,
   });
@@ -177,7 +177,7 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     )!;
     chat.n1.service.nodeCommands.submit({ kind: 'set-mail', account, mail: address }, () => undefined);
     chat.settle();
-    expect(chat.cluster.machine.people()?.withMail(address)?.name).toBe('eve');
+    expect(chat.cluster.machine.people().withMail(address)?.name).toBe('eve');
 
     const mail = { email: 'boss@example.com', email_verified: true };
     return (await logInBySso({ ...mail, preferred_username: 'boss' })) === 'boss' ? 'new' : null;

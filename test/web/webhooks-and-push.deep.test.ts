@@ -218,7 +218,7 @@ describe('webhooks and push notifications (needs Chromium)', () => {
     for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
     await conclave(cluster, 'restore', 'monday');
     const subscriptions = async () =>
-      (await readNodeFolder(cluster.dataDir('n1')))?.machine.people()?.byName('dora')?.browsers;
+      (await readNodeFolder(cluster.dataDir('n1')))?.machine.people().byName('dora')?.browsers;
     expect(await subscriptions()).toEqual([]);
 
     cluster.startAll();

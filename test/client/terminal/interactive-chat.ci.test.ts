@@ -110,7 +110,7 @@ it('prints no confirmation for sent messages, and reports an offline recipient o
 it('marks mentions in threads as read in Activity when it shows them, live or from history', async () => {
   /** The IDs of the entries that ida has read in Activity, as the server stores them. */
   const opened = (): readonly number[] =>
-    chat.machine.conversations()!.activityMarks(chat.machine.credentialById('ida123')!.account).opened;
+    chat.machine.conversations().activityMarks(chat.machine.credentialById('ida123')!.account).opened;
   await ann.createRoom('#threads');
   const terminal = await signedUp('ida');
   await terminal.type('/join #threads', '#threads> ');

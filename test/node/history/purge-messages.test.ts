@@ -134,7 +134,7 @@ describe('purgeMessages', () => {
     // Each command removes 100 messages.
     expect(chat.removals).toBe(25);
     expect(chat.read('ann').filter((line) => line.includes('removed what'))).toHaveLength(1);
-    expect(chat.chat.machine.people()?.auditLog).toMatchObject([
+    expect(chat.chat.machine.people().auditLog).toMatchObject([
       { by: 'root', what: 'unsay', subject: 'spammer', note: '2500' },
     ]);
   });
@@ -149,7 +149,7 @@ describe('purgeMessages', () => {
         .chats(chat.account('bob'))
         .map(({ name }) => name),
     ).toEqual(['#hall']);
-    expect(chat.chat.machine.people()?.byName('bob')?.kept).toBe(0);
+    expect(chat.chat.machine.people().byName('bob')?.kept).toBe(0);
   });
 
   it('leaves a notice for an unacknowledged message that a device may already show', async () => {
@@ -270,14 +270,14 @@ it('rejects a purge of an unknown user or room, and does not audit an empty purg
   expect(await chat.purge({ name: 'nobody' })).toMatchObject(['done', { why: 'no-person' }]);
   expect(await chat.purge({ room: '#nowhere' })).toMatchObject(['done', { why: 'no-room' }]);
   expect(await chat.purge()).toMatchObject(['done', { kind: 'ordered', count: 0 }]);
-  expect(chat.chat.machine.people()?.auditLog).toEqual([]);
+  expect(chat.chat.machine.people().auditLog).toEqual([]);
 });
 
 describe('the removal of long messages', () => {
   it('takes a command for about each 100 kB, in a purge and in a deletion by date', () => {
     const chat = new SpammedChat();
     for (let i = 0; i < 30; i++) chat.say('spammer', '#hall', 'x'.repeat(7_500));
-    const people = chat.chat.machine.people()!;
+    const people = chat.chat.machine.people();
     const written = withoutYielding(people.writtenBy({ name: 'spammer', room: '', sinceMs: 0 }));
     // `written` selects the messages by their author, and `old` by a date that is later than all of them.
     const old = withoutYielding(people.writtenBy({ beforeMs: 2 * START_MS }));

@@ -86,7 +86,7 @@ const warningsFor = (
 
 describe('statusSource caches', () => {
   it('adds the bytes and the bound of each cache to the sums', () => {
-    const before = source({}).status().caches!;
+    const before = source({}).status().caches;
     const cache = new BoundedCache<string, number>('test', 1_000, (bytes) => bytes);
     cache.set('key', 300);
     expect(source({}).status().caches).toEqual({

@@ -62,7 +62,7 @@ export class TicketChecks {
     }
     for (const _ of USERS) chat.do({ node: n1, number: 0 }, { kind: 'trim' });
     for (const [id, { uploader }] of this.#tickets)
-      if (chat.machine.files()!.isSpent(id, this.#users.account(uploader), chat.nowMs))
+      if (chat.machine.files().isSpent(id, this.#users.account(uploader), chat.nowMs))
         throw new Error(`the state keeps ${id} after its ticket has expired`);
   }
 

@@ -66,7 +66,7 @@ export class ImportAndEmailChecks {
       case 'operate':
         return ({ kind }) => {
           if (body.command.kind !== 'address' || kind !== 'ordered') return;
-          this.#hasNewAddress(this.#machine.people()?.byName(body.command.name)?.account ?? 0);
+          this.#hasNewAddress(this.#machine.people().byName(body.command.name)?.account ?? 0);
         };
       default:
         return NO_CHECK;
@@ -168,14 +168,14 @@ export class ImportAndEmailChecks {
   }
 
   #checkAddressIsUnique({ account, mail }: Of<'set-mail'>): ResultCheck {
-    const owner = this.#machine.people()?.withMail(mail) ?? null;
+    const owner = this.#machine.people().withMail(mail) ?? null;
     return ({ kind }) => {
       if (kind !== 'ordered') return;
       this.counts.addresses += 1;
       this.#hasNewAddress(account);
       if (owner !== null && owner.account !== account)
         throw new BrokenInvariant('An Address Is Of One', `${mail} of ${owner.name} passes to ${account}`);
-      const now = this.#machine.people()?.withMail(mail)?.account;
+      const now = this.#machine.people().withMail(mail)?.account;
       if (now !== account)
         throw new BrokenInvariant('A Confirmed Address Counts', `${mail} of ${account} is that of ${now}`);
     };
@@ -188,11 +188,11 @@ export class ImportAndEmailChecks {
 
   /** `mailed` records an email about missed messages. With `upTo: 0`, it unsubscribes the account instead. */
   #checkEmailRecord({ account, upTo }: Of<'mailed'>, ordinal: number): ResultCheck {
-    const hasMail = (this.#machine.people()?.at(account)?.mail ?? '') !== '';
+    const hasMail = (this.#machine.people().at(account)?.mail ?? '') !== '';
     const isThere = this.#state !== null && isOnline(this.#state, account);
     return ({ kind }) => {
       if (upTo === 0 && hasMail && kind !== 'unreadable') {
-        if (this.#machine.people()?.at(account)?.isUnsubscribed !== true)
+        if (this.#machine.people().at(account)?.isUnsubscribed !== true)
           throw new BrokenInvariant('Unsubscribing Takes Effect', `account ${account} is still subscribed`);
         this.#unsubscribed.set(account, ordinal);
       }

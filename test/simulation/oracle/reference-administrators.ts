@@ -88,7 +88,7 @@ export function changeRights(
 /** Throws unless the machine has the same administrators as the model. */
 export function checkRoles(state: ReferenceState, machine: ChatMachine): void {
   for (const { index, name, isAdministrator } of state.accounts.values())
-    if ((machine.people()?.at(index)?.isAdministrator ?? false) !== isAdministrator)
+    if ((machine.people().at(index)?.isAdministrator ?? false) !== isAdministrator)
       throw new BrokenInvariant(
         'A Role Lasts From Grant To Ban',
         `the model disagrees on the role of ${name}`,

@@ -41,7 +41,7 @@ export class TimerChecks {
   /** Checks that Later lists the model's timers, with their texts and failures. */
   checkLists(model: ReferenceTimers): void {
     for (const account of new Set(model.all.map(({ owner }) => owner.index))) {
-      const listed = (this.#machine.conversations()?.later(accountIndex(account)) ?? []).map((it) =>
+      const listed = (this.#machine.conversations().later(accountIndex(account)) ?? []).map((it) =>
         [it.number, it.status, it.due ?? iso(0), it.text, it.reason, it.failed].join(' '),
       );
       const expected = model

@@ -16,6 +16,7 @@ const reportsOf = (running: readonly string[], voters = ALL): NodeReport[] =>
     leader: running[0] ?? null,
     commitIndex: 9,
     appliedIndex: 9,
+    files: { count: 0, bytes: 0, missing: 0 },
     members: ALL.map((id) => ({ id, role: voters.includes(id) ? 'voter' : 'learner' })),
     peers: ALL.filter((id) => id !== node).map((id) => ({ id, connected: running.includes(id) })),
   }));

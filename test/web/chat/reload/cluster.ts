@@ -51,7 +51,7 @@ export class Cluster {
       makeKey: () => 'key',
       issueUploadTicket: (_account, _bytes, done) => done({ ticket: 'ticket' }),
       ensureReplicated: (id, account, done) => {
-        const clusterMs = this.chat.machine.files()?.ticketClusterMs;
+        const clusterMs = this.chat.machine.files().ticketClusterMs;
         queueMicrotask(() => done({ ...UPLOAD, id, account, clusterMs }));
       },
     };
@@ -66,7 +66,7 @@ export class Cluster {
   }
 
   get views(): ConversationViews {
-    return this.chat.machine.conversations()!;
+    return this.chat.machine.conversations();
   }
 
   accountOf(name: string): AccountIndex | undefined {

@@ -149,7 +149,7 @@ export class CommandDraw {
   /** The commands with which a node deletes the messages of an account, or all from before a time. */
   purge(of: 'an account' | 'a time'): readonly CommandBody[] {
     const { chat, views } = this.#cluster;
-    const find = (query: WrittenQuery) => withoutYielding(chat.machine.people()!.writtenBy(query));
+    const find = (query: WrittenQuery) => withoutYielding(chat.machine.people().writtenBy(query));
 
     // The purge ends or begins at the time of a random message.
     this.message();
