@@ -4,6 +4,7 @@
  */
 
 import { describe, expect, it, vi } from 'vitest';
+import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type * as Pins from '../../src/chat/commands/messages/pins.ts';
 import type * as Unpin from '../../src/chat/commands/messages/unpin.ts';
 import type * as Topic from '../../src/chat/commands/rooms/topic.ts';
@@ -62,6 +63,28 @@ describe('a request of a version above the floor', () => {
   ])('is refused until the upgrade, if it is %s', (_what, line, before, after) => {
     expect(replyUnder(RULES, line)).toContain(before);
     expect(replyUnder(UPGRADED, line)).toContain(after);
+  });
+
+  it('is refused only for the moment while the cluster starts', () => {
+    const pipe = new PipeHarness({}, {}, RULES, undefined, [], { isStarting: () => true });
+    expect(pipe.connect().send('#x|unpin|17')).toEqual([
+      expect.stringMatching(/^#x\|unavailable\|.*still starting/),
+    ]);
+  });
+
+  it('runs if a linearizable read shows that the node had missed the upgrade', () => {
+    const upgrade = vi.spyOn(ChatMachine.prototype, 'behaviourChanged').mockReturnValueOnce();
+    const pipe = new PipeHarness({}, {}, UPGRADED);
+    upgrade.mockRestore();
+    pipe.cluster.machine.behaviourChanged(NEWEST);
+
+    const connection = pipe.connect();
+    connection.sendRaw('#x|unpin|17\n');
+    pipe.n1.turn();
+    pipe.cluster.machine.behaviourChanged(NEWEST + 1);
+
+    // Only the command's own rule asks for a login.
+    expect(connection.send()).toEqual([expect.stringMatching(/^#x\|denied\|/)]);
   });
 
   it('does not affect the older forms of its command', () => {

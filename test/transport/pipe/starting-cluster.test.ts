@@ -1,6 +1,6 @@
-/* Requests that arrive before a cluster has the version of the rules that they need. */
+/* Requests that arrive before a cluster has reached the floor of the rules. */
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { FLOOR } from '../../../src/chat/version-table.ts';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -25,37 +25,4 @@ it('a new cluster dates an account that is requested below the floor, and create
   pipe.settle();
 
   expect(pipe.cluster.machine.people().byName('ann')).toMatchObject({ createdMs: clock.wallTimeMs() });
-});
-
-describe("a request that needs a version above the cluster's", () => {
-  const CLOSE = '#x|close|ben|1';
-
-  /** No command needs more than the floor, so `close` and the version before it stand in for such a pair. */
-  function connect({ isStarting }: { readonly isStarting: boolean }) {
-    const pipe = newCluster({ isStarting: () => isStarting });
-    pipe.cluster.machine.behaviourChanged(FLOOR - 1);
-    const gate = vi.spyOn(pipe.n1.service, 'isBelowFloor', 'get').mockReturnValue(false);
-    onTestFinished(() => gate.mockRestore());
-    return { pipe, connection: pipe.connect() };
-  }
-
-  it('is refused like an unknown command', () => {
-    const { connection } = connect({ isStarting: false });
-    expect(connection.send(CLOSE)).toEqual([expect.stringMatching(/^#x\|invalid\|.*"close" is no command/)]);
-  });
-
-  it('is refused only for the moment while the cluster starts', () => {
-    const { connection } = connect({ isStarting: true });
-    expect(connection.send(CLOSE)).toEqual([expect.stringMatching(/^#x\|unavailable\|.*still starting/)]);
-  });
-
-  it('runs if a linearizable read shows that the node had missed the upgrade', () => {
-    const { pipe, connection } = connect({ isStarting: false });
-    connection.sendRaw(`${CLOSE}\n`);
-    pipe.n1.turn();
-
-    pipe.cluster.machine.behaviourChanged(FLOOR);
-    // Only the command's own rule asks for a login.
-    expect(connection.send()).toEqual([expect.stringMatching(/^#x\|denied\|/)]);
-  });
 });
