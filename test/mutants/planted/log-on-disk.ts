@@ -28,6 +28,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-walk.ts',
     find: '    if (mark !== null && mark.position > reading.end) {\n      throw new LogSuspectError',
     replace: '    if (mark !== null && mark.position < 0) {\n      throw new LogSuspectError',
+    theme: 'disks that forget',
   },
   {
     name: 'append-behind-torn-tail',
@@ -48,6 +49,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/segments.ts',
     find: "if (this.#state === 'refused') this.#preallocate();",
     replace: "if (this.#state === 'refused' && this.#sequence < 0) this.#preallocate();",
+    theme: 'no room',
   },
   {
     name: 'lost-log-starts-empty',

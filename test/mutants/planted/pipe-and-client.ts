@@ -10,6 +10,7 @@ export const pipeAndClientBugs: readonly Mutant[] = [
     file: 'src/client/client-session.ts',
     find: "  return doubt === 'possible' || sendState.kind === 'sent'\n",
     replace: "  return doubt === 'possible' && sendState.kind === 'sent'\n",
+    theme: 'restless people',
   },
   {
     name: 'resent-under-a-new-number',
@@ -27,5 +28,6 @@ export const pipeAndClientBugs: readonly Mutant[] = [
     file: 'src/transport/pipe/request-runner.ts',
     find: 'this.#inDoubt.begin(connection, pending);\n      this.#settle(connection, pending, inDoubtReply(why));',
     replace: 'this.#settle(connection, pending, nothingDone(why));',
+    theme: 'full queues',
   },
 ];

@@ -38,6 +38,7 @@ export const preVoteBugs: readonly Mutant[] = [
     file: 'src/raft/core/election.ts',
     find: "return reason === 'timeout' && hasLiveLeader(state, from);",
     replace: 'return reason !== undefined && hasLiveLeader(state, from);',
+    theme: 'refused proposals',
   },
   {
     name: 'check-quorum-missing',
@@ -54,6 +55,7 @@ export const preVoteBugs: readonly Mutant[] = [
     file: 'src/raft/core/leader.ts',
     find: '  if (isDiskStalled(state)) {',
     replace: '  if (isDiskStalled(state) && state.membership.others.length === 0) {',
+    theme: 'late disks',
   },
   {
     name: 'pre-vote-of-earlier-term-ignored',

@@ -46,6 +46,7 @@ export const readBugs: readonly Mutant[] = [
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'heartbeat-response') {",
+    theme: 'contested',
   },
   {
     name: 'read-of-learner-unanswered',

@@ -10,6 +10,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-follower.ts',
     find: 'state.log.termAt(prevLogIndex) !== prevLogTerm) {',
     replace: 'state.log.termAt(prevLogIndex) === undefined) {',
+    theme: 'returning leaders',
   },
   {
     name: 'truncate-without-conflict',
@@ -53,6 +54,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'append-entries-accepted') {",
+    theme: 'contested',
   },
   {
     name: 'next-index-stuck',
@@ -77,6 +79,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/leader.ts',
     find: '    if (progress.ticksWithoutAck >= ackTimeoutTicks) probeAgain(state, role, peer);\n',
     replace: '    if (progress.ticksWithoutAck >= ackTimeoutTicks * 1e9) probeAgain(state, role, peer);\n',
+    theme: 'full disks',
   },
   {
     name: 'uncommitted-unbounded',

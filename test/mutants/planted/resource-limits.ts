@@ -10,6 +10,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/leader-duties.ts',
     find: 'return uncommittedBytes > 0 && uncommittedBytes + payload.length > settings.maxUncommittedBytes;',
     replace: 'return uncommittedBytes > settings.maxUncommittedBytes * 1e9 && payload.length > 0;',
+    theme: 'full queues',
   },
   {
     name: 'inflight-unbounded',
@@ -67,6 +68,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/backlog.ts',
     find: '<= waitingLogBytes) return appliedIndex;',
     replace: '<= Number.MAX_SAFE_INTEGER) return appliedIndex;',
+    theme: 'falls behind',
   },
   {
     name: 'disk-filled-for-a-snapshot',

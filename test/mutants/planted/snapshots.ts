@@ -30,6 +30,7 @@ export const snapshotBugs: readonly Mutant[] = [
     find: 'pieces: headFirst(head, this.#machine.takeSnapshot()) };',
     replace:
       'pieces: (function* (machine): Generator<Uint8Array, undefined> {\n      yield* head;\n      yield* { [Symbol.iterator]: () => machine.takeSnapshot() };\n    })(this.#machine),\n    };',
+    theme: 'left behind',
   },
   {
     name: 'snapshot-omits-sessions',
@@ -38,6 +39,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/driver/applier.ts',
     find: 'encodeSnapshotHead({ versions: this.#versions, sessions: this.#sessions });',
     replace: 'encodeSnapshotHead({ versions: this.#versions, sessions: new Sessions() });',
+    theme: 'left behind',
   },
   {
     name: 'snapshot-omits-members',
@@ -46,6 +48,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/driver/applier.ts',
     find: '        members = entry.payload;\n',
     replace: '        if (entry.index === 1) members = entry.payload;\n',
+    theme: 'members come and go',
   },
   {
     name: 'installed-members-not-taken',
@@ -54,6 +57,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/state.ts',
     find: '    this.membership.reset(snapshot);\n',
     replace: '',
+    theme: 'members come and go',
   },
   {
     name: 'previous-inside-snapshot-is-conflict',
@@ -62,6 +66,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-follower.ts',
     find: 'const isInSnapshot = prevLogIndex < state.log.baseIndex;',
     replace: 'const isInSnapshot = false;',
+    theme: 'left behind',
   },
   {
     name: 'entry-inside-snapshot-is-conflict',
@@ -70,6 +75,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/log.ts',
     find: 'index > this.#base.index && this.#entries.at(index)?.term !== term;',
     replace: 'this.#entries.at(index)?.term !== term;',
+    theme: 'left behind',
   },
   {
     name: 'term-of-the-base-unknown',
@@ -78,6 +84,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/log.ts',
     find: 'return index === this.#base.index ? this.#base.term : this.#entries.at(index)?.term;',
     replace: 'return index === 0 ? this.#base.term : this.#entries.at(index)?.term;',
+    theme: 'left behind',
   },
   {
     name: 'cluster-time-dropped-with-the-log',
@@ -97,6 +104,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshots.ts',
     find: 'const dropUpTo = Math.max(log.baseIndex,',
     replace: 'const dropUpTo = Math.max(this.#parts.applier.appliedIndex,',
+    theme: 'left behind',
   },
   {
     name: 'request-answered-by-running-snapshot',
@@ -135,6 +143,7 @@ export const snapshotBugs: readonly Mutant[] = [
     find: '  const advanced = matchIndex > peer.matchIndex;\n',
     replace:
       "  if (progress.kind === 'snapshot') return;\n  const advanced = matchIndex > peer.matchIndex;\n",
+    theme: 'left behind',
   },
   {
     name: 'snapshot-given-up-for-ever',

@@ -9,6 +9,7 @@ export const transferBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-leader.ts',
     find: '  if (role.transfer !== null) {\n',
     replace: '  if (role.transfer !== null && role.term < 0) {\n',
+    theme: 'refused proposals',
   },
   {
     name: 'transfer-never-ends',
