@@ -4,7 +4,7 @@
  */
 
 import { readdirSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { formatAddress } from '../../src/config/address.ts';
@@ -13,14 +13,8 @@ import { PREVIOUS_RELEASE } from '../releases/stored-release.ts';
 import { Command } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
-import type { RealCluster } from '../support/real-cluster.ts';
-import {
-  NumberedSender,
-  PlainSender,
-  startUnderLoad,
-  untilNextAcknowledged,
-  whilePaused,
-} from '../support/senders.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { NumberedSender, PlainSender, startUnderLoad, untilNextAcknowledged } from '../support/senders.ts';
 import { until } from '../support/until.ts';
 import {
   prepareStoredCluster,
@@ -118,12 +112,7 @@ describe(`a rolling upgrade from release ${PREVIOUS_RELEASE}`, () => {
     await restart('n2', program);
     await restart('n3', program);
 
-    // The old release reads what the current one has written: a backup, a snapshot on n2, and every log.
-    await whilePaused(senders, async () => {
-      await conclave(cluster, 'backup', 'new.backup');
-      const verification = new Command(['backup', '--verify', 'new.backup'], cluster.folder, oldProgram);
-      expect(await verification.ended, verification.stderr).toMatchObject({ code: 0 });
-    });
+    // The old release reads what the current one has written: a snapshot on n2, and every log.
     await takeSnapshot(cluster, 'n2');
     for (const next of [oldProgram, program]) for (const id of cluster.ids) await restart(id, next);
 
@@ -161,4 +150,22 @@ describe(`a rolling upgrade from release ${PREVIOUS_RELEASE}`, () => {
   });
 
   testUpgradedData(PREVIOUS_RELEASE, () => stored);
+});
+
+// A backup adds an audit entry, so it needs a cluster whose replies are not recorded.
+it(`release ${PREVIOUS_RELEASE} verifies a backup that the current one saves before \`conclave upgrade\``, async () => {
+  const cluster = await RealCluster.prepare({ nodes: 1 });
+  onTestFinished(() => cluster.remove());
+  const oldProgram = unpackPreviousProgram(cluster);
+  cluster.start('n1', oldProgram);
+  await cluster.untilReady();
+  await cluster.kill('n1', 'SIGTERM');
+
+  cluster.start('n1');
+  await cluster.untilReady();
+  await (await cluster.connect('n1')).ask('1|ann');
+  await conclave(cluster, 'backup', 'new.backup');
+
+  const verification = new Command(['backup', '--verify', 'new.backup'], cluster.folder, oldProgram);
+  expect(await verification.ended, verification.stderr).toMatchObject({ code: 0 });
 });
