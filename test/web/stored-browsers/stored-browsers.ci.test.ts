@@ -57,10 +57,14 @@ describe.each(RECORDED_PAGES)('the browser storage of %s (needs Chromium)', (ver
   });
 
   /** Opens the page in a German browser that has these items. */
-  async function openWith(name: string, items: StoredItems): Promise<void> {
+  async function openWith(name: string, items: StoredItems, width = 1280): Promise<void> {
     const origin = `http://${formatAddress(cluster.node('n1').http)}`;
     const storageState = { cookies: [], origins: [{ origin, localStorage: [...items] }] };
-    const context = await browser.newContext({ storageState, locale: 'de-DE' });
+    const context = await browser.newContext({
+      storageState,
+      locale: 'de-DE',
+      viewport: { width, height: 720 },
+    });
     await context.clock.setSystemTime(Date.now() + clockErrorMs);
 
     user = await Person.open(cluster, 'n1', name, context);
@@ -132,14 +136,16 @@ describe.each(RECORDED_PAGES)('the browser storage of %s (needs Chromium)', (ver
     expect(await ask('activity-unread')).toContain('a read mention');
     expect(await ask('activity')).toContain('a muted reply');
 
-    // Her last room would open, and be read.
+    // Her last room would open, and be read. Without one, only a phone opens no conversation.
     await openWith(
       'cleo',
       items.filter(({ name }) => !name.startsWith('conclave.open.')),
+      390,
     );
 
     await expect.poll(() => ask('activity-unread')).not.toContain('a read mention');
     await expect.poll(() => ask('activity')).not.toContain('a muted reply');
+    expect(await user.page.locator('.message').count()).toBe(0);
     expect(await ask('activity-unread')).toContain('an unread mention');
     expect(hasMarks(await user.page.evaluate(() => Object.keys(localStorage)))).toBe(false);
   });
