@@ -27,6 +27,7 @@ let cluster: RealCluster;
 beforeAll(async () => {
   stored = await prepareStoredCluster('1.1.0', {
     irc: true,
+    limits: { clientsPerAccount: 37 },
     timings: { commandTimeoutMs: 5_000 },
   });
   ({ cluster } = stored);
@@ -66,14 +67,13 @@ describe('a node below the floor', () => {
       `GET /files/${'a'.repeat(32)}/a.gif`,
       'GET /login',
       'GET /limits',
-      'GET /people',
-      'GET /backup',
+      'POST /limits',
     ];
     const irc = await IrcClient.connect(cluster.node('n3').irc!.port);
     onTestFinished(() => irc.drop());
     irc.send('NICK newcomer', 'USER newcomer 0 * :Newcomer');
 
-    const lines = ['1|newcomer', '0|wayne123', '2', 'rooms', `hello|${'c'.repeat(20)}|1|device`];
+    const lines = ['1|newcomer', '0|wayne123', '2', 'rooms', `hello|${'c'.repeat(32)}|1|device`];
     const [replies, responses] = await Promise.all([
       Promise.all(lines.map(askChat)),
       Promise.all(routes.map(askHttp)),
@@ -103,8 +103,8 @@ describe('a node below the floor', () => {
     await cluster.untilNewestRules();
     await cluster.untilReady();
 
-    // Only a node at the floor compares its file with the log, whose addresses are those of the recording.
-    await until('n3 compares the members', async () => (await cluster.status('n3'))?.disagreement);
+    // Only a node at the floor compares its file with the log.
+    await cluster.untilLogged('n3', 'limits.clientsPerAccount is');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
     await expectStoredData(contentsOf('1.1.0'), async () => new Dialogue(await cluster.connect('n3')));
   });
