@@ -128,7 +128,9 @@ export function testDeathAtSwitch(versions: readonly string[]): void {
 
       for (const id of cluster.ids) cluster.start(id, program);
       const died = `${cluster.config.file}.died`;
-      const leader = await until('a leader switches', () => existsSync(died) && readFileSync(died, 'utf8'));
+      const leader = await until('a leader has written its name', () =>
+        cluster.ids.find((id) => existsSync(died) && readFileSync(died, 'utf8') === id),
+      );
       expect(await cluster.untilEnded(leader)).toMatchObject({ signal: 'SIGKILL' });
 
       await cluster.untilReady();
