@@ -8,7 +8,7 @@
  *
  * To add a version:
  * 1. Append a row with `isReleased: false` and the next snapshot format. If such a row exists, add your
- *    feature to it instead. A released version is replayed for ever, so features share one.
+ *    feature to it instead. A released version is replayed forever, so features share one.
  *    Add a new version to `upgradeTo` in `test/simulation/oracle/reference-chat.ts` too.
  * 2. Set `FLOOR` to the newest released version. A release that adds version N has the floor N − 1, and other
  *    releases keep theirs. The compiler then lists the checks in live code to delete.
@@ -241,6 +241,19 @@ export const VERSIONS = [
       'reusedSessions', // A single sign-on for which the provider asked nothing is no recent sign-in.
       'guests', // An account that sees only its rooms, and the people in them.
       'returnedReads', // A plain connection that is logged out returns what its `4` has not delivered.
+    ],
+  },
+  {
+    version: 13,
+    snapshotFormat: 15,
+    isReleased: false,
+    features: [
+      'recentSignIns', // Changing an account's credentials, or deleting it, always needs a recent sign-in.
+      'leaversInvitations', // Shutting a user out revokes the invitation with which they signed up.
+      'keptRooms', // A room outlasts its last member, also where a full chat deletes its oldest data.
+      'moreClients', // An account's limit of clients rises from the old default to the new one.
+      'reservedNames', // The name of a deleted account or room is not free at once.
+      'erasedSettings', // The shared settings that no node reads any more are erased.
     ],
   },
 ] as const satisfies readonly Row[];
