@@ -68,6 +68,7 @@ export const isNodeCommand = (body: CommandBody): body is NodeCommandBody =>
 export function versionOf({ conversations, quotas }: ReferenceState): number {
   if (conversations === null) return 1;
   if (quotas === null) return 2;
+  if (conversations.hasVersion13) return 13;
   if (conversations.hasVersion12) return 12;
   if (conversations.hasVersion11) return 11;
   if (conversations.hasVersion10) return 10;

@@ -137,6 +137,9 @@ export class ReferenceChat {
       case 12: // Read marks of threads, and closed conversations. Neither affects delivery.
         conversations.hasVersion12 = true;
         return;
+      case 13: // Kept rooms, reserved names, and revoked invitations of users who were shut out.
+        conversations.hasVersion13 = true;
+        return;
       default:
         throw new Error(`The reference model lacks version ${version}. Add it here and to versionOf.`);
     }

@@ -158,6 +158,8 @@ export class ReferenceConversations {
   hasVersion11 = false;
   /** Whether version 12 of the rules is in force. */
   hasVersion12 = false;
+  /** Whether version 13 of the rules is in force. */
+  hasVersion13 = false;
   /** Whether `whenFull` is `refuse`. */
   refuses = false;
   /** Set for a command that deletes something in a nearly full chat, and adds no line about that. */
