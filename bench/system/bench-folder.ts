@@ -71,6 +71,7 @@ export async function makeBenchFolder(
     storage,
     limits: { ...RAISED_LIMITS, ...limits },
     secretFile,
+    signUp: 'open',
   };
   writeFileSync(file, JSON.stringify(written, null, 2));
   return {

@@ -110,6 +110,7 @@ export class Stage {
     const config = JSON.stringify({
       nodes: [{ id: 'n1', ...Object.fromEntries(addresses) }],
       secretFile: SECRET_FILE_NAME,
+      signUp: 'open',
       tls: { certFile: certificate('first.pem'), keyFile: certificate('first.key.pem') },
       limits: LIMITS,
       strangers: { commandsPerSecond: COMMANDS_PER_SECOND },

@@ -16,6 +16,7 @@ import { SiteNode, type Ports } from './site-node.ts';
 
 const SETTINGS = {
   secretFile: SECRET_FILE_NAME,
+  signUp: 'open',
   // Checking a password would take longer than most commands.
   openAccounts: 'everywhere',
   // Waiting costs nothing here, but each heartbeat does.

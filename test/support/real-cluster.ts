@@ -49,6 +49,8 @@ export interface RealClusterOptions {
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
   /** The cluster secret, which authenticates nodes and operators. */
   readonly secret?: string;
+  /** With a secret, the file chooses open sign-up, unless this omits the key. */
+  readonly signUp?: 'unset';
   /** The address of the client and HTTP ports, if it is not 127.0.0.1. */
   readonly host?: string | undefined;
   /** The URL for browsers, if it is not each node's own address. */
@@ -136,7 +138,11 @@ export class RealCluster {
       });
     const timings = { ...GENEROUS_TIMINGS, ...options.timings };
     const log = { segmentBytes: SEGMENT_BYTES, ...storage };
-    writeFileSync(file, JSON.stringify({ nodes, timings, limits, strangers, storage: log, tls, secretFile }));
+    const signUp = secret === undefined || options.signUp === 'unset' ? undefined : 'open';
+    writeFileSync(
+      file,
+      JSON.stringify({ nodes, signUp, timings, limits, strangers, storage: log, tls, secretFile }),
+    );
 
     const nextProgram = options.nextRules
       ? await buildProgram(join(folder, 'program'), undefined, [withNextRules])
