@@ -86,3 +86,18 @@ export function describeValue(value: unknown): string {
       return String(value);
   }
 }
+
+/** The names of a type's options. A table of this type compiles only if it has exactly those. */
+export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
+
+/**
+ * The error message for the first option of the function `owner` that is not `known`, or null. It never shows
+ * a value, because that may be a secret.
+ */
+export function unknownOptionMessage(owner: string, options: unknown, known: object): string | null {
+  if (typeof options !== 'object' || options === null || isAbortSignal(options)) return null;
+
+  const unknown = Object.keys(options).find((name) => !Object.hasOwn(known, name));
+  if (unknown === undefined) return null;
+  return `${owner} has no option ${describeValue(unknown)}. Use one of these: ${Object.keys(known).join(', ')}.`;
+}

@@ -20,7 +20,7 @@ import { defaultLimits, type ClientLimits, type ClientNode, type ClientReply } f
 import { parseNodeList, assertUniformTls } from './nodes.ts';
 import { describeConnectionError } from './connection-errors.ts';
 import { fileMethods } from './file-methods.ts';
-import { addOptionChecks, optionChecker } from './known-options.ts';
+import { addOptionChecks, assertKnownOptions } from './known-options.ts';
 import { messageMethods } from './messages.ts';
 import { peopleMethods } from './people.ts';
 import { roomMethods } from './room-methods.ts';
@@ -32,7 +32,7 @@ import {
   type ShellOptions,
 } from './client-shell.ts';
 import { replaceFile } from '../disk/durable-files.ts';
-import type { OptionNames } from '../raft/library/warnings.ts';
+import type { OptionNames } from '../base/arguments.ts';
 import { isSignInForm } from './outbox.ts';
 import { formatSavedState, parseSavedState, type SavedState } from './saved-state.ts';
 
@@ -87,7 +87,8 @@ const NODE_OPTIONS: OptionNames<ClientNode> = { id: true, host: true, port: true
  *     await client.send('wayne', 'hello');
  *     await client.close();
  *
- * @throws {ClientError} `BAD_ARGUMENT` for invalid nodes, `STATE_FILE` if the state file cannot be read.
+ * @throws {ClientError} `BAD_ARGUMENT` for invalid nodes or an unknown option, `STATE_FILE` if the state file
+ *   cannot be read.
  */
 export function createClient(options: ChatClientOptions & { readonly as: 'device' }): DeviceClient;
 export function createClient(options: ChatClientOptions): ChatClient;
@@ -105,9 +106,10 @@ export function createClient(options: ChatClientOptions): ChatClient {
     beats,
     ...callbacks
   } = options;
-  optionChecker('createClient', CLIENT_OPTIONS)(options);
-  optionChecker('createClient (limits)', defaultLimits)(limits);
-  if (Array.isArray(nodes)) nodes.forEach(optionChecker('createClient (nodes)', NODE_OPTIONS));
+  assertKnownOptions('createClient', options, CLIENT_OPTIONS);
+  assertKnownOptions('createClient (limits)', limits, defaultLimits);
+  if (Array.isArray(nodes))
+    for (const node of nodes) assertKnownOptions('createClient (nodes)', node, NODE_OPTIONS);
 
   const client = new ChatShell(
     { nodes: parseNodesOption(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags, beats },

@@ -1,11 +1,12 @@
 /*
- * The options that each call of the client library knows, and the warning for any other. In JavaScript,
+ * The options that each call of the client library knows, and the refusal of any other. In JavaScript,
  * nothing else would notice that `createRoom('#hr', { private: true })` creates an open room.
  */
 
+import { unknownOptionMessage, type OptionNames } from '../base/arguments.ts';
 import { mentions as textMentions, type MentionOptions } from '../chat/text/mentions.ts';
-import { warnOfUnknownOptions, type OptionNames } from '../raft/library/warnings.ts';
 import type { ChatClient } from './chat-client.ts';
+import { ClientError } from './requests.ts';
 
 type MethodWithOptions = Exclude<
   keyof ChatClient,
@@ -63,37 +64,37 @@ function withCommandOptions<Position extends number, Name extends MethodWithOpti
   return Object.fromEntries(names.map((name) => [name, row])) as Record<Name, typeof row>;
 }
 
-/** Makes each of the client's methods warn of unknown options before it runs. */
+/** Makes each of the client's methods refuse unknown options before it runs. */
 export function addOptionChecks(client: ChatClient): ChatClient {
   for (const [name, [position, known]] of Object.entries(METHOD_OPTIONS)) {
     const method = client[name as MethodWithOptions];
-    const check = optionChecker(name, known);
     Reflect.set(client, name, (...args: readonly unknown[]): unknown => {
-      check(args[position]);
+      try {
+        assertKnownOptions(name, args[position], known);
+      } catch (error) {
+        // Only `messages` returns no promise.
+        if (name === 'messages') throw error;
+        return Promise.reject(error as Error);
+      }
       return Reflect.apply(method, client, args);
     });
   }
   return client;
 }
 
-/** Returns a function that warns of each unknown option once, because a bot repeats its calls endlessly. */
-export function optionChecker(owner: string, known: object): (options: unknown) => void {
-  const seen: Record<string, true> = {};
-  return (options) => {
-    if (typeof options !== 'object' || options === null) return;
-
-    warnOfUnknownOptions(owner, options, known, { tolerated: seen });
-    for (const name of Object.keys(options)) seen[name] = true;
-  };
+/** Throws `ClientError` (`BAD_ARGUMENT`) if the function `owner` gets an option that is not `known`. */
+export function assertKnownOptions(owner: string, options: unknown, known: object): void {
+  const message = unknownOptionMessage(owner, options, known);
+  if (message !== null) throw new ClientError('BAD_ARGUMENT', message);
 }
 
-const checkMentionOptions = optionChecker('mentions', { all: true } satisfies OptionNames<MentionOptions>);
+const MENTION_OPTIONS: OptionNames<MentionOptions> = { all: true };
 
 /**
  * Whether the text mentions this account, or everyone. `@all` does not include bots, which pass
  * `{ all: false }`.
  */
 export function mentions(text: string, name: string, options?: MentionOptions): boolean {
-  checkMentionOptions(options);
+  assertKnownOptions('mentions', options, MENTION_OPTIONS);
   return textMentions(text, name, options);
 }

@@ -1,7 +1,6 @@
 /*
  * A call that rejects its arguments has changed nothing. Each method has one valid call here, and each of its
- * arguments and options is replaced in turn by each of many wrong values. An unknown option is not rejected,
- * but causes a warning.
+ * arguments and options is replaced in turn by each of many wrong values. An unknown option is rejected too.
  */
 
 import { once } from 'node:events';
@@ -13,7 +12,6 @@ import { inspect } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClientMachine } from '../../src/client/client-machine.ts';
 import { createClient, mentions, type ChatClient } from '../../src/client/index.ts';
-import { collectProcessWarnings } from '../raft/library/process-warnings.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const FILE = { name: 'plan.txt', bytes: new Uint8Array(1) };
@@ -121,7 +119,6 @@ it.each(Object.entries(CALLS))('%s changes nothing if it rejects its arguments',
     .spyOn(globalThis, 'fetch')
     .mockImplementation(async () => Response.json({ id: 'f'.repeat(32) }));
   const inputs = vi.spyOn(ClientMachine.prototype, 'handle');
-  collectProcessWarnings();
   let client = connect();
 
   const call = async (args: unknown): Promise<unknown> =>
@@ -168,26 +165,25 @@ it.each([6666, { id: 'n1', host: '127.0.0.1' }, { id: 'n1', host: '127.0.0.1', p
 );
 
 describe('an unknown option', () => {
-  const warningOf = (owner: string, option: string): unknown =>
-    expect.stringContaining(`unknown-option: ${owner} ignores the unknown option "${option}". Use one of`);
+  const refusalOf = (owner: string, option: string): unknown =>
+    expect.objectContaining({
+      code: 'BAD_ARGUMENT',
+      message: expect.stringContaining(`${owner} has no option "${option}". Use one of`),
+    });
 
   const callsWithOptions = Object.entries(CALLS).filter(
     ([name]) => name !== 'acknowledge' && name !== 'close',
   );
 
-  it.each(callsWithOptions)('of %s causes one warning, however often it is passed', async (method, valid) => {
-    vi.spyOn(globalThis, 'fetch').mockImplementation(async () => Response.json({ id: 'f'.repeat(32) }));
-    const warnings = collectProcessWarnings();
+  it.each(callsWithOptions)('of %s is refused before anything is sent', async (method, valid) => {
+    const transfers = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new Error('No transfer is expected.'));
     const client = connect();
-    const call = async (args: readonly unknown[]) => Reflect.apply(client[method as Method], client, args);
-
-    await call(valid);
-    expect(warnings).toEqual([]);
-
     const mistaken = [...valid.slice(0, -1), { ...(valid.at(-1) as object), private: true }];
-    await call(mistaken);
-    await call(mistaken);
-    expect(warnings).toEqual([warningOf(method, 'private')]);
+    const call = () => Reflect.apply(client[method as Method], client, mistaken);
+
+    if (method === 'messages') expect(call).toThrow(refusalOf(method, 'private'));
+    else await expect(call()).rejects.toEqual(refusalOf(method, 'private'));
+    expect([client.unanswered, transfers.mock.calls.length]).toEqual([0, 0]);
   });
 
   it.each([
@@ -199,19 +195,16 @@ describe('an unknown option', () => {
       'tls',
       (port: number) => ({ nodes: [{ id: 'n1', host: '127.0.0.1', port, tls: true }] }),
     ],
-  ])('of %s, such as %s, causes a warning without its value', async (owner, option, optionsFor) => {
-    const warnings = collectProcessWarnings();
-    const client = connect(optionsFor((node.address() as AddressInfo).port));
-
-    expect(await client.command('rooms')).toMatchObject({ code: 'ok' });
-    expect(warnings).toEqual([warningOf(owner, option)]);
-    expect(warnings.join()).not.toContain('secret');
+  ])('of %s, such as %s, is refused without its value', (owner, option, optionsFor) => {
+    const create = () => connect(optionsFor((node.address() as AddressInfo).port));
+    expect(create).toThrow(refusalOf(owner, option));
+    expect(create).not.toThrow('secret');
   });
 
-  it('of mentions causes a warning', () => {
-    const warnings = collectProcessWarnings();
+  it('of mentions is refused', () => {
     expect(mentions('@all', 'dice', { all: false })).toBe(false);
-    expect(mentions('@all', 'dice', { everyone: false } as never)).toBe(true);
-    expect(warnings).toEqual([warningOf('mentions', 'everyone')]);
+    expect(() => mentions('@all', 'dice', { everyone: false } as never)).toThrow(
+      refusalOf('mentions', 'everyone'),
+    );
   });
 });

@@ -3,13 +3,12 @@
  * promises. They fail with `AdminError`. Each method only builds its request, and `#request` does the rest.
  */
 
-import { describeValue, isAbortSignal, whenAborted } from '../../base/arguments.ts';
+import { describeValue, whenAborted, type OptionNames } from '../../base/arguments.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 import { HAS_STOPPED, optionsProblem, signalIn, withFailure, type WaitOptions } from './promises.ts';
-import type { ReplicaNetwork } from './replica-options.ts';
-import { warnOfUnknownOptions, type OptionNames, type WarningListener } from './warnings.ts';
+import { assertKnownOptions, type ReplicaNetwork } from './replica-options.ts';
 
 /**
  * - `NOT_LEADER`: only the leader can do this. Retry on the replica that `leader` names.
@@ -87,29 +86,21 @@ type NetworkRules = Pick<ReplicaNetwork, 'takesAddress' | 'nameProblem'>;
 export class PromisedAdmin implements ReplicaAdmin {
   readonly #administer: (request: AdminRequest, done: AdminDone) => void;
   readonly #network: NetworkRules;
-  readonly #onWarning: WarningListener | undefined;
   /** The function that settles each pending request. Null stands for success. */
   readonly #pending = new Set<(error: AdminError | null) => void>();
   #ended = false;
   /** The error that has stopped the replica, if any. */
   #failure: Error | null = null;
 
-  constructor(
-    administer: (request: AdminRequest, done: AdminDone) => void,
-    network: NetworkRules = {},
-    onWarning?: WarningListener,
-  ) {
+  constructor(administer: (request: AdminRequest, done: AdminDone) => void, network: NetworkRules = {}) {
     this.#administer = administer;
     this.#network = network;
-    this.#onWarning = onWarning;
   }
 
   addMember(id: string, address = '', options?: MemberOptions): Promise<void> {
-    if (!isAbortSignal(options))
-      warnOfUnknownOptions('addMember', options, MEMBER_OPTIONS, { onWarning: this.#onWarning });
-
     const { voter = true } = options ?? {};
     return this.#request(options, () => {
+      assertKnownOptions('addMember', options, MEMBER_OPTIONS);
       if (typeof voter !== 'boolean')
         throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
 

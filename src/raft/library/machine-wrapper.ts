@@ -1,6 +1,6 @@
 /*
  * The wrapper between a replica and a program's state machine. It supplies the optional methods, hands the
- * machine copies of all bytes, and reports methods that are async.
+ * machine copies of all bytes, and refuses methods that are async.
  */
 
 import { isGeneratorObject, isUint8Array } from 'node:util/types';
@@ -8,31 +8,25 @@ import { describeValue } from '../../base/arguments.ts';
 import type { CommittedCommand, StateMachine, StateRestore } from '../../base/ordered-log.ts';
 import { copyBytes } from './copies.ts';
 import type { ReplicaMachine } from './replica-options.ts';
-import type { ReplicaWarning } from './warnings.ts';
-
-/** Receives a state machine's mistakes. */
-export interface MistakeListener {
-  /** Called at most once for each method. */
-  readonly warn: (warning: ReplicaWarning) => void;
-  /** Called with the rejection of an async method, where a synchronous one would have stopped the replica. */
-  readonly fail: (error: unknown) => void;
-}
+import type { ReplicaWarning, WarningListener } from './warnings.ts';
 
 const ignore = (): void => undefined;
 
-/** Wraps a machine. Without a listener, only the mistakes that throw are reported. */
+/**
+ * Wraps a machine. An async method throws `TypeError`, because the replica would continue before the method
+ * has finished. `warn` gets the harmless mistakes, each at most once.
+ */
 export function wrapMachine<Result>(
   machine: ReplicaMachine<Result>,
-  listener: MistakeListener = { warn: ignore, fail: ignore },
+  warn: WarningListener = ignore,
 ): StateMachine<Result> {
-  const returns = new ReturnCheck(listener);
+  const returns = new ReturnCheck(warn);
   const wrapped: StateMachine<Result> = {
-    genesis: (body) => returns.check('genesis', machine.genesis?.(copyBytes(body))),
-    // The proposer gets the result, and with it a rejection.
-    apply: (command) => returns.check('apply', machine.apply(copyCommand(command)), ignore),
-    incarnationChanged: (change) => returns.check('incarnationChanged', machine.incarnationChanged?.(change)),
+    genesis: (body) => refuseAsync('genesis', machine.genesis?.(copyBytes(body))),
+    apply: (command) => refuseAsync('apply', machine.apply(copyCommand(command))),
+    incarnationChanged: (change) => refuseAsync('incarnationChanged', machine.incarnationChanged?.(change)),
     stateHash: () => (machine.stateHash === undefined ? '' : returns.checkHash(machine.stateHash())),
-    behaviourChanged: (version) => returns.check('behaviourChanged', machine.behaviourChanged?.(version)),
+    behaviourChanged: (version) => refuseAsync('behaviourChanged', machine.behaviourChanged?.(version)),
     takeSnapshot: () => startIteration(machine.takeSnapshot()),
     beginRestore: () => wrapRestore(refuseAsync('beginRestore', machine.beginRestore()), returns),
   };
@@ -54,59 +48,46 @@ function copyCommand(command: CommittedCommand): CommittedCommand {
 function wrapRestore(restore: StateRestore, returns: ReturnCheck): StateRestore {
   return {
     // The reader of the snapshot's file reuses its buffers.
-    add: (piece) => returns.check('add', restore.add(copyBytes(piece))),
-    derive: () => returns.checkProgress(restore.derive?.() ?? 'done'),
-    finish: () => returns.check('finish', restore.finish()),
+    add: (piece) => refuseAsync('add', restore.add(copyBytes(piece))),
+    derive: () => returns.checkProgress(refuseAsync('derive', restore.derive?.() ?? 'done')),
+    finish: () => refuseAsync('finish', restore.finish()),
   };
 }
 
-/**
- * Checks what a machine's methods return. An async method causes only a warning, because one that awaits
- * nothing works, and released programs may have one.
- */
+/** Warns of results that have the wrong type, but cannot damage the state. */
 class ReturnCheck {
-  readonly #listener: MistakeListener;
-  readonly #reportedMethods = new Set<string>();
+  readonly #warn: WarningListener;
+  readonly #reportedCodes = new Set<string>();
 
-  constructor(listener: MistakeListener) {
-    this.#listener = listener;
-  }
-
-  check<Value>(method: string, value: Value, onRejected = this.#listener.fail): Value {
-    if (!isAsyncResult(value)) return value;
-
-    this.#warnOnce(method, {
-      code: 'async-apply',
-      message: `${method} is async or returned a promise, but the replica does not wait for it. Every method of the state machine must be synchronous, or replicas may lose state or differ.`,
-    });
-    return catchRejection(value, onRejected);
+  constructor(warn: WarningListener) {
+    this.#warn = warn;
   }
 
   checkHash(hash: string): string {
-    if (typeof hash === 'string' || isAsyncResult(hash)) return this.check('stateHash', hash, ignore);
+    if (typeof hash === 'string') return hash;
 
-    this.#warnOnce('stateHash', {
+    const found = isAsyncResult(hash) ? 'a promise' : describeValue(hash);
+    this.#warnOnce({
       code: 'state-hash',
-      message: `stateHash must return a string, not ${describeValue(hash)}. Otherwise replicas that differ may go unnoticed.`,
+      message: `stateHash must return a string, not ${found}. Otherwise replicas that differ may go unnoticed.`,
     });
-    return hash;
+    return catchRejection(hash);
   }
 
   checkProgress(progress: 'more' | 'done'): 'more' | 'done' {
-    if (progress === 'more' || progress === 'done' || isAsyncResult(progress))
-      return this.check('derive', progress);
+    if (progress === 'more' || progress === 'done') return progress;
 
-    this.#warnOnce('derive', {
+    this.#warnOnce({
       code: 'derive-result',
-      message: `derive must return 'more' or 'done', not ${describeValue(progress)}, and must not be a generator. It is not called again, so the restored state may be incomplete.`,
+      message: `derive must return 'more' or 'done', not ${describeValue(progress)}, and must not be a generator. It is not called again, so finish must do what is left.`,
     });
     return 'done';
   }
 
-  #warnOnce(method: string, warning: ReplicaWarning): void {
-    if (this.#reportedMethods.has(method)) return;
-    this.#reportedMethods.add(method);
-    this.#listener.warn(warning);
+  #warnOnce(warning: ReplicaWarning): void {
+    if (this.#reportedCodes.has(warning.code)) return;
+    this.#reportedCodes.add(warning.code);
+    this.#warn(warning);
   }
 }
 
@@ -128,15 +109,15 @@ export const isAsyncResult = (value: unknown): boolean =>
  * Keeps a thenable's rejection from ending the process. Returns a promise in its place, so that its `then` is
  * called only once. Any other value is returned as it is.
  */
-export function catchRejection<Value>(value: Value, onRejected: (error: unknown) => void = ignore): Value {
+export function catchRejection<Value>(value: Value): Value {
   if (!isThenable(value)) return value;
 
   const promise = Promise.resolve(value);
-  promise.catch(onRejected);
+  promise.catch(ignore);
   return promise as Value;
 }
 
-/** Throws `TypeError` for an async result, in the methods whose result the replica needs at once. */
+/** Throws `TypeError` for an async result. */
 function refuseAsync<Value>(method: string, value: Value): Value {
   if (!isAsyncResult(value)) return value;
 

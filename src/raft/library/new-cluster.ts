@@ -6,7 +6,7 @@
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
+import type { OptionNames } from '../../base/arguments.ts';
 import { syncFolder } from '../../disk/durable-files.ts';
 import { lockFolder } from '../../disk/folder-lock.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -22,12 +22,13 @@ import {
   REPLICA_OPTIONS,
   ReplicaOptionsError,
   SEGMENT_BYTES,
+  assertKnownOptions,
   assertNodes,
   assertReplicaFolder,
   assertReplicaMachine,
   type ReplicaOptions,
 } from './replica-options.ts';
-import { reportWarning, warnOfUnknownOptions, type OptionNames } from './warnings.ts';
+import { reportWarning } from './warnings.ts';
 
 /**
  * The options of `recoverReplica` and of `bootstrapCluster`, which the library exports as `foundCluster`.
@@ -44,7 +45,7 @@ const RECOVER_OPTIONS: OptionNames<RecoverOptions<unknown>> = {
 
 /** Throws `ReplicaOptionsError`. A program may pass the same options as to `startReplica`. */
 function checkOptions(owner: string, options: RecoverOptions<unknown>): void {
-  warnOfUnknownOptions(owner, options, RECOVER_OPTIONS, { tolerated: REPLICA_OPTIONS });
+  assertKnownOptions(owner, options, { ...RECOVER_OPTIONS, ...REPLICA_OPTIONS });
   assertNodes(options.id, options.nodes);
   assertReplicaFolder(options.folder);
   assertReplicaMachine(options.machine);
@@ -105,14 +106,10 @@ async function rebuildInto<Result>(
   options: RecoverOptions<Result>,
 ): Promise<Pick<RecoveredReplica, 'index' | 'problem'>> {
   const newCluster = newClusterOptions(newFolder, options);
-  const rejections: unknown[] = [];
   const mistakes: string[] = [];
-  const machine = wrapMachine(options.machine, {
-    warn: (warning) => {
-      reportWarning(warning);
-      mistakes.push(warning.message);
-    },
-    fail: (error) => rejections.push(error),
+  const machine = wrapMachine(options.machine, (warning) => {
+    reportWarning(warning);
+    mistakes.push(warning.message);
   });
 
   const disk = new NodeDisk(folder);
@@ -122,10 +119,6 @@ async function rebuildInto<Result>(
       throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
 
     const applier = await replay(contents, machine, DEFAULT_SUPPORTED_VERSIONS);
-    // Let the rejections of async methods arrive, which count as throws.
-    await setImmediate();
-    if (rejections.length > 0) throw rejections[0];
-
     const recovered = {
       index: applier.appliedIndex,
       problem: contents.problem?.summary ?? mistakes[0] ?? null,

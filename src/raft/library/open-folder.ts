@@ -1,5 +1,6 @@
+import type { OptionNames } from '../../base/arguments.ts';
 import { openRaftFolder as open, type RaftFolder, type RaftFolderOptions } from '../runtime/raft-folder.ts';
-import { warnOfUnknownOptions, type OptionNames } from './warnings.ts';
+import { assertKnownOptions } from './replica-options.ts';
 
 const FOLDER_OPTIONS: OptionNames<RaftFolderOptions> = {
   path: true,
@@ -16,7 +17,7 @@ const FOLDER_OPTIONS: OptionNames<RaftFolderOptions> = {
  * other errors if its contents are invalid. Each error has a message for the operator.
  */
 export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
-  warnOfUnknownOptions('openRaftFolder', options, FOLDER_OPTIONS);
+  assertKnownOptions('openRaftFolder', options, FOLDER_OPTIONS);
 
   // `all` keeps every command in memory, because a program may take them from `recovered`, or use a store
   // that cannot read them back.

@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { isUint8Array } from 'node:util/types';
-import { describeValue } from '../../base/arguments.ts';
+import { describeValue, unknownOptionMessage, type OptionNames } from '../../base/arguments.ts';
 import { MIB } from '../../base/units.ts';
 import type { Observer } from '../driver/node-status.ts';
 import type { PeerAddress, PeerNetwork, PeerNetworkListener } from '../driver/peers.ts';
@@ -10,7 +10,7 @@ import { MAX_CHUNK_BYTES } from '../driver/frames.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
 import { copyData } from './copies.ts';
-import type { OptionNames, ReplicaWarning } from './warnings.ts';
+import type { ReplicaWarning } from './warnings.ts';
 
 /*
  * What a caller passes to `startReplica`, and the code that checks and adapts it. In order: the options, the
@@ -22,6 +22,12 @@ import type { OptionNames, ReplicaWarning } from './warnings.ts';
 export class ReplicaOptionsError extends Error {
   override readonly name = 'ReplicaOptionsError';
   readonly code = 'BAD_OPTIONS';
+}
+
+/** Throws `ReplicaOptionsError` if the function `owner` gets an option that is not `known`. */
+export function assertKnownOptions(owner: string, options: unknown, known: object): void {
+  const message = unknownOptionMessage(owner, options, known);
+  if (message !== null) throw new ReplicaOptionsError(message);
 }
 
 const MAX_NODES = 7;

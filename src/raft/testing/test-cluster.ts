@@ -1,3 +1,4 @@
+import type { OptionNames } from '../../base/arguments.ts';
 import { setImmediate } from 'node:timers/promises';
 import { DiskError } from '../../disk/disk.ts';
 import { seededRandom, type Random } from '../core/random.ts';
@@ -5,13 +6,13 @@ import { classifyNodeName } from '../driver/node-name.ts';
 import { copyData } from '../library/copies.ts';
 import {
   REPLICA_OPTIONS,
+  assertKnownOptions,
   assertReplicaMachine,
   type ReplicaMachine,
   type ReplicaOptions,
 } from '../library/replica-options.ts';
 import type { ReplicaStatus } from '../library/replica-status.ts';
 import { startOn, type Platform, type RunningReplica } from '../library/start-replica.ts';
-import { warnOfUnknownOptions, type OptionNames } from '../library/warnings.ts';
 import { openFolder } from '../storage/open-folder.ts';
 import { SimDisk } from './sim-disk.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
@@ -102,7 +103,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   static async start<Machine extends ReplicaMachine<unknown>>(
     options: TestClusterOptions<Machine>,
   ): Promise<TestCluster<Machine>> {
-    warnOfUnknownOptions('TestCluster.start', options, START_OPTIONS, { onWarning: options.onWarning });
+    assertKnownOptions('TestCluster.start', options, START_OPTIONS);
 
     const cluster = new TestCluster(options);
     for (const id of cluster.#initialNodes) await cluster.restart(id);
@@ -165,8 +166,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
    * once the leader has added it.
    */
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
-    const { onWarning } = { ...this.#options, ...options };
-    warnOfUnknownOptions('TestCluster.restart', options, RESTART_OPTIONS, { onWarning });
+    assertKnownOptions('TestCluster.restart', options, RESTART_OPTIONS);
 
     await this.crash(id);
 

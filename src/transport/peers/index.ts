@@ -2,7 +2,7 @@
  * The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See
  * docs/reference/raft-library.md.
  */
-import { describeValue } from '../../base/arguments.ts';
+import { describeValue, type OptionNames } from '../../base/arguments.ts';
 import { MIB } from '../../base/units.ts';
 import { parseAddress } from '../../config/address.ts';
 import {
@@ -18,8 +18,8 @@ import {
   NETWORKS_WITHOUT_COPIES,
   ReplicaOptionsError,
   type ReplicaNetwork,
+  assertKnownOptions,
 } from '../../raft/library/replica-options.ts';
-import { warnOfUnknownOptions, type OptionNames } from '../../raft/library/warnings.ts';
 import { isPeerName } from './protocol.ts';
 import type { PeerLinkEvent } from './link-event.ts';
 import { PeerLinks } from './peer-links.ts';
@@ -98,7 +98,7 @@ export function tcpNetwork(
   addresses: Readonly<Record<string, string>>,
   options: TcpNetworkOptions = {},
 ): (listener: PeerNetworkListener) => Promise<ReplicaNetwork> {
-  warnOfUnknownOptions('tcpNetwork', options, TCP_OPTIONS);
+  assertKnownOptions('tcpNetwork', options, TCP_OPTIONS);
 
   const configured = new Map(Object.entries(readAddresses(addresses)));
   const { listenOn, observe = () => undefined } = options;

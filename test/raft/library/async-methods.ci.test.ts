@@ -1,5 +1,5 @@
 /*
- * Every method of a state machine must be synchronous, and one that is not is reported. Vitest fails the run
+ * Every method of a state machine must be synchronous, and one that is not is refused. Vitest fails the run
  * on an unhandled rejection, so these tests also show that there is none.
  */
 
@@ -14,6 +14,16 @@ import { collectProcessWarnings } from './process-warnings.ts';
 
 const COMMAND = Uint8Array.of(1);
 const RESTORE_METHODS = ['add', 'derive', 'finish'];
+
+const REFUSED_METHODS = [
+  'genesis',
+  'incarnationChanged',
+  'apply',
+  'takeSnapshot',
+  'beginRestore',
+  'takeConcerned',
+  ...RESTORE_METHODS,
+];
 
 const rejection = (): Promise<never> => Promise.reject(new Error('it broke'));
 // oxlint-disable-next-line unicorn/no-thenable
@@ -56,13 +66,7 @@ async function run(method: string, result: () => unknown, checkSnapshots = true)
 
 describe.each(Object.entries(ASYNC_RESULTS))('a method that returns %s', (_, result) => {
   describe.each([true, false])('with checkSnapshots: %s', (checkSnapshots) => {
-    it.each(['genesis', 'apply', ...RESTORE_METHODS])('causes one warning if it is %s', async (method) => {
-      const warnings = collectProcessWarnings();
-      expect(await run(method, result, checkSnapshots)).toEqual([1]);
-      expect(warnings).toEqual([expect.stringMatching(`^async-apply: ${method} is async.*synchronous`)]);
-    });
-
-    it.each(['takeSnapshot', 'beginRestore', 'takeConcerned'])('is an error if it is %s', async (method) => {
+    it.each(REFUSED_METHODS)('is an error if it is %s', async (method) => {
       collectProcessWarnings();
       await expect(run(method, result, checkSnapshots)).rejects.toThrow(`${method} must not be async`);
     });
@@ -71,7 +75,9 @@ describe.each(Object.entries(ASYNC_RESULTS))('a method that returns %s', (_, res
   it('causes a warning and fails settle() if it is stateHash', async () => {
     const warnings = collectProcessWarnings();
     await expect(run('stateHash', result)).rejects.toThrow('stateHash must return a string');
-    expect(warnings).toEqual([expect.stringMatching(/^async-apply: stateHash is async/)]);
+    expect(warnings).toEqual([
+      expect.stringMatching(/^state-hash: stateHash must return a string, not a promise/),
+    ]);
   });
 });
 
@@ -80,22 +86,11 @@ describe.each([
   ['thenable', () => thenableOf(rejection())],
 ])('a rejected %s', (_, result) => {
   it.each([
-    ...['genesis', 'incarnationChanged', 'apply', ...RESTORE_METHODS].map((method) => [method, 'it broke']),
-    ['takeSnapshot', 'must not be async'],
-    ['beginRestore', 'must not be async'],
+    ...REFUSED_METHODS.map((method) => [method, 'must not be async']),
     ['stateHash', 'must return a string'],
   ])('from %s reaches the program', async (method, message) => {
     collectProcessWarnings();
     await expect(run(method, result)).rejects.toThrow(message);
-  });
-
-  it('from apply stops no replica', async () => {
-    collectProcessWarnings();
-    const cluster = await TestCluster.start({ machine: () => machineWith('apply', result) });
-    await expect(cluster.until(cluster.replica('n1').propose(COMMAND))).rejects.toThrow('it broke');
-
-    await cluster.settle();
-    expect(cluster.running).toHaveLength(3);
   });
 
   it('from a condition of waitFor is a bad argument', async () => {
@@ -154,18 +149,15 @@ describe('recoverReplica', () => {
     return recoverReplica({ ...options, machine });
   }
 
-  it.each(RESTORE_METHODS)('warns of an async %s', async (method) => {
-    const warnings = collectProcessWarnings();
-    const machine = machineWith(method, async () => undefined);
-    const recovered = await recover(machine, join(temporaryFolder(), 'n1'));
-    expect(recovered).toMatchObject({ problem: expect.stringContaining(`${method} is async`) });
-    expect(warnings).toEqual([expect.stringMatching(`^async-apply: ${method} is async`)]);
-  });
-
-  it.each(RESTORE_METHODS)('keeps the old folder in place if %s rejects', async (method) => {
+  it.each(RESTORE_METHODS)('keeps the old folder in place if %s is async', async (method) => {
     collectProcessWarnings();
     const folder = join(temporaryFolder(), 'n1');
-    await expect(recover(machineWith(method, rejection), folder)).rejects.toThrow('it broke');
+    await expect(
+      recover(
+        machineWith(method, async () => undefined),
+        folder,
+      ),
+    ).rejects.toThrow(`${method} must not be async`);
     expect([`${folder}.old-1`, `${folder}.recovered`].filter(existsSync)).toEqual([]);
   });
 });

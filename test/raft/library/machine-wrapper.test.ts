@@ -13,7 +13,6 @@ describe('derive', () => {
     ],
     ['true', ['derive-result'], () => true],
     ['another word', ['derive-result'], () => 'again'],
-    ['a promise', ['async-apply'], async () => 'done'],
     ['more', [], () => 'more'],
     ['done', [], () => 'done'],
     ['nothing', [], () => undefined],
@@ -22,7 +21,7 @@ describe('derive', () => {
     const machine = Object.assign(new ListMachine(), {
       beginRestore: () => ({ add() {}, derive, finish() {} }),
     });
-    const restore = wrapMachine(machine, { warn: ({ code }) => codes.push(code), fail() {} }).beginRestore();
+    const restore = wrapMachine(machine, ({ code }) => codes.push(code)).beginRestore();
 
     restore.derive?.();
     restore.derive?.();

@@ -82,21 +82,6 @@ describe('a replica', () => {
     await expect(TestCluster.start({ machine, ...options })).rejects.toThrow(message);
   });
 
-  it('warns once if apply() is async', async () => {
-    const { seen, onWarning } = collectWarnings();
-    const cluster = await TestCluster.start({
-      nodes: ['n1'],
-      onWarning,
-      machine: () => ({
-        apply: async () => 1,
-        takeSnapshot: () => [],
-        beginRestore: () => new ListMachine().beginRestore(),
-      }),
-    });
-    for (const _ of [1, 2]) await cluster.until(cluster.replica('n1').propose(COMMAND));
-    expect(seen.map(({ code }) => code)).toEqual(['async-apply']);
-  });
-
   it.each([
     ['throws at once', () => JSON.parse('{') as never],
     [

@@ -1,19 +1,13 @@
-/* The library's entry points warn of options that they do not know, and work as if those were absent. */
+/* The library's entry points refuse options that they do not know, before they do anything. */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import {
-  foundCluster,
-  openRaftFolder,
-  recoverReplica,
-  startReplica,
-  type ReplicaWarning,
-} from '../../../src/raft/index.ts';
+import { foundCluster, openRaftFolder, recoverReplica, startReplica } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import { ListMachine } from '../testing/list-machine.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { collectProcessWarnings } from './process-warnings.ts';
 
 const machine = (): ListMachine => new ListMachine();
 
@@ -25,78 +19,63 @@ const replicaOptions = () => ({
   network: () => ({ send() {}, setPeers() {} }),
 });
 
-/** Matches the warning that `owner` ignores `unknown`, if its list of options has `known`. */
-const warningOf = (owner: string, unknown: string, known: string): unknown =>
-  expect.stringMatching(`^unknown-option: ${owner} ignores the unknown option "${unknown}"\\..* ${known}\\b`);
+/** Matches the error that `owner` has no option `unknown`, if its list of options has `known`. */
+const refusalOf = (owner: string, unknown: string, known: string): object => ({
+  name: 'ReplicaOptionsError',
+  message: expect.stringMatching(`^${owner} has no option "${unknown}"\\..* ${known}\\b`),
+});
 
 describe('an unknown option', () => {
-  it('of startReplica is a process warning', async () => {
-    const warnings = collectProcessWarnings();
-    const options = { ...replicaOptions(), join: true };
-    await (await startReplica(options)).kill();
-    expect(warnings).toEqual([warningOf('startReplica', 'join', 'joining')]);
+  it.each([
+    ['startReplica', startReplica],
+    ['foundCluster', foundCluster],
+    ['recoverReplica', recoverReplica],
+  ])('of %s is refused before the folder is created', async (owner, call) => {
+    for (const unknown of ['join', 'toString']) {
+      const options = { ...replicaOptions(), [unknown]: true };
+      await expect(call(options)).rejects.toMatchObject(refusalOf(owner, unknown, 'joining'));
+      expect(existsSync(options.folder)).toBe(false);
+    }
   });
 
-  it('of startReplica is a process warning if onWarning needs the replica', async () => {
-    const warnings = collectProcessWarnings();
-    const options = { ...replicaOptions(), join: true, onWarning: (): void => void replica.status() };
-    const replica = await startReplica(options);
-    await replica.kill();
-    expect(warnings).toEqual([warningOf('startReplica', 'join', 'joining')]);
-  });
-
-  it('of startReplica goes to onWarning, even if the start fails', async () => {
-    const seen: ReplicaWarning[] = [];
-    const onWarning = (warning: ReplicaWarning): void => void seen.push(warning);
-    const options = { ...replicaOptions(), onWarning, folder: '', dir: 'data', toString: 1 };
-
-    await expect(startReplica(options)).rejects.toThrow('folder must be');
-    expect(seen.map(({ message }) => message.split('.')[0])).toEqual([
-      'startReplica ignores the unknown option "dir"',
-      'startReplica ignores the unknown option "toString"',
-    ]);
-  });
-
-  it('of tcpNetwork is reported without its value', () => {
-    const warnings = collectProcessWarnings();
-    tcpNetwork({ n1: '127.0.0.1:7001' }, { secret: 'x'.repeat(32) } as object);
-    expect(warnings).toEqual([
-      'unknown-option: tcpNetwork ignores the unknown option "secret". Use one of these: listenOn, secrets, plain, observe.',
-    ]);
-  });
-
-  it('of foundCluster and recoverReplica is reported, unless startReplica knows it', async () => {
-    const warnings = collectProcessWarnings();
-    const options = { ...replicaOptions(), members: [] };
+  it('of foundCluster and recoverReplica is accepted if startReplica knows it', async () => {
+    const options = { ...replicaOptions(), tickMs: 5 };
     await foundCluster(options);
-    await recoverReplica(options);
-    expect(warnings).toEqual([
-      warningOf('foundCluster', 'members', 'nodes'),
-      warningOf('recoverReplica', 'members', 'nodes'),
-    ]);
+    expect(await recoverReplica(options)).toMatchObject({ problem: null });
   });
 
-  it('of TestCluster and addMember is reported once', async () => {
-    const warnings = collectProcessWarnings();
-    const options = { machine, seed: 2, checkSnapshots: true, tickMs: 10, sead: 3 };
+  it('of tcpNetwork is refused without its value', () => {
+    expect(() => tcpNetwork({ n1: '127.0.0.1:7001' }, { secret: 'x'.repeat(32) } as object)).toThrow(
+      /^tcpNetwork has no option "secret"\. Use one of these: listenOn, secrets, plain, observe\.$/,
+    );
+  });
+
+  it('of TestCluster and addMember is refused, and changes no node', async () => {
+    const options = { machine, seed: 2, checkSnapshots: true, tickMs: 10 };
+    const misspelled = { ...options, sead: 3 };
+    await expect(TestCluster.start(misspelled)).rejects.toMatchObject(
+      refusalOf('TestCluster.start', 'sead', 'seed'),
+    );
+
     const cluster = await TestCluster.start(options);
-    await cluster.restart('n1', { join: true } as object);
-    await cluster.settle();
+    await expect(cluster.restart('n1', { join: true } as object)).rejects.toMatchObject(
+      refusalOf('TestCluster.restart', 'join', 'joining'),
+    );
+    expect(cluster.running).toHaveLength(3);
 
     const leader = cluster.replica(cluster.leader!);
-    await cluster.until(leader.addMember('n4', '', { voting: false } as object));
-    expect(warnings).toEqual([
-      warningOf('TestCluster.start', 'sead', 'seed'),
-      warningOf('TestCluster.restart', 'join', 'joining'),
-      warningOf('addMember', 'voting', 'voter'),
-    ]);
+    await expect(leader.addMember('n4', '', { voting: false } as object)).rejects.toMatchObject(
+      refusalOf('addMember', 'voting', 'voter'),
+    );
+    await cluster.settle();
+    expect(leader.status().members).toHaveLength(3);
   });
 
-  it('of openRaftFolder is reported', async () => {
-    const warnings = collectProcessWarnings();
+  it('of openRaftFolder is refused', async () => {
     const required = { path: temporaryFolder(), nodeId: 'n1', segmentBytes: 65_536, configured: ['n1'] };
     const options = { ...required, onAlarm() {}, onFailure() {}, onGone() {} };
-    await (await openRaftFolder(options)).close();
-    expect(warnings).toEqual([warningOf('openRaftFolder', 'onGone', 'onFolder')]);
+    await expect(openRaftFolder(options)).rejects.toMatchObject(
+      refusalOf('openRaftFolder', 'onGone', 'onFolder'),
+    );
   });
 });
