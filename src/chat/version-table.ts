@@ -253,6 +253,7 @@ export const VERSIONS = [
       'keptRooms', // A room outlasts its last member, also where a full chat deletes its oldest data.
       'moreClients', // An account's limit of clients rises from the old default to the new one.
       'reservedNames', // The name of a deleted account or room is not free at once.
+      'revokedLogins', // A client remembers that a ban or `users logout` has ended its login.
       'erasedSettings', // The shared settings that no node reads any more are erased.
     ],
   },

@@ -126,6 +126,8 @@ export type Notice =
   /** The position in the login queue, and the expected wait. */
   | { readonly kind: 'queue'; readonly position: number; readonly seconds: number }
   | { readonly kind: 'logged-out'; readonly reason: string }
+  /** The logout that follows is due to a ban or `users logout`. */
+  | { readonly kind: 'revoked' }
   /** Lines with IDs from `first` to `last` were removed, have lost their file, or were imported. */
   | { readonly kind: 'reload'; readonly conversation: string; readonly first: number; readonly last: number }
   /** Any notice may have been missed. */
@@ -152,6 +154,7 @@ export function readNotice(name: string, text: string): Notice | null {
     case 'reload':
       if (first === '') return { kind: 'reload-all' };
       return { kind: name, conversation: first, first: Number(second), last: Number(third) };
+    case 'revoked':
     case 'user-groups':
       return { kind: name };
     case 'deleted':

@@ -79,6 +79,29 @@ describe('signing out (needs Chromium)', () => {
     await context.close();
   });
 
+  it('deletes the drafts of a browser that another device signs out, and no others', async () => {
+    const lost = await createUser('lea');
+    const own = await Person.open(cluster, 'n1', 'lea', browser);
+    await own.signIn();
+
+    const drafts = ({ page }: Person) =>
+      page.evaluate(() => Object.values(localStorage).filter((it) => it.includes('secret plan')));
+    for (const person of [lost, own]) {
+      await openTab('lea', person.page.context());
+      await person.openConversation('#general');
+      await person.page.locator('textarea').pressSequentially('secret plan');
+      expect(await drafts(person)).toEqual(['secret plan']);
+    }
+
+    await signOutOthers(own);
+    await own.page.getByText('Your other devices are signed out.').waitFor();
+    await expect.poll(() => drafts(lost)).toEqual([]);
+    expect(await drafts(own)).toEqual(['secret plan']);
+
+    await conclave(cluster, 'users', 'ban', 'lea');
+    await expect.poll(() => drafts(own)).toEqual([]);
+  });
+
   it("signs out other devices but not this browser's tabs, and renews the push subscription", async () => {
     await conclave(cluster, 'push', 'on');
     await conclave(cluster, 'push', 'services', 'localhost:1');

@@ -9,7 +9,7 @@ import {
   listOwnedRooms,
   webhookReminder,
 } from './operator-command.ts';
-import { endLogins } from '../rules/end-logins.ts';
+import { revokeLogins } from '../rules/end-logins.ts';
 import { leaveAllUserGroups } from '../rules/user-groups.ts';
 import { stopScheduledPosts } from '../rules/stop-posts.ts';
 
@@ -38,7 +38,7 @@ export const ban = defineOperatorCommand('ban', {
         ...revokeInvitationsFor(state, person),
         ...stopScheduledPosts(state, account.index, 'banned'),
         ...leaveAllUserGroups(state, account.index),
-        ...endLogins(state, account, 'operator', null),
+        ...revokeLogins(state, account),
       ],
       note,
     };

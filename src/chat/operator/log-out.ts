@@ -1,11 +1,11 @@
 import { text } from '../schema/field.ts';
 import { withAccount, defineOperatorCommand } from './operator-command.ts';
-import { endLogins } from '../rules/end-logins.ts';
+import { revokeLogins } from '../rules/end-logins.ts';
 
 /** The operator command that ends all logins of an account. */
 export const logOut = defineOperatorCommand('log-out', {
   fields: { name: text },
-  decide: withAccount((state, account) => ({ changes: endLogins(state, account, 'operator', null) })),
+  decide: withAccount((state, account) => ({ changes: revokeLogins(state, account) })),
 
   method: 'POST',
   path: '/people/:name/logout',

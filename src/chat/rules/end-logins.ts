@@ -47,6 +47,10 @@ export function endLogins(
   ];
 }
 
+/** Ends all logins of an account whose devices are no longer trusted. */
+export const revokeLogins = (state: ChatState, account: Readonly<Account>): readonly Change[] =>
+  endLogins(state, account, state.rules >= VERSION_WITH.revokedLogins ? 'revoked' : 'operator', null);
+
 /**
  * Voids the emailed links when an address is set or removed. A link to an earlier or mistyped address could
  * otherwise still reset the password, or replace the address.

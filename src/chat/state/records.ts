@@ -89,7 +89,7 @@ export const version = derived(() => 0);
 
 /**
  * Why a login was ended. `lapsed` means that the single sign-on expired, `signed-out` is `sign-out`, and
- * `too-old` is `loginDays`.
+ * `too-old` is `loginDays`. `revoked` is a ban or `users logout`, and `operator` any other operator command.
  */
 const loggedOutBecause = wordOrNone(
   'elsewhere',
@@ -100,6 +100,7 @@ const loggedOutBecause = wordOrNone(
   'signed-out',
   'too-old',
   'second-factor',
+  'revoked',
 );
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 

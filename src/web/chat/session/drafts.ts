@@ -229,8 +229,14 @@ export class Drafts {
   /** Deletes all drafts of the account at sign-out. */
   forget(): void {
     this.stopStoring();
+    this.clear();
+  }
+
+  /** Deletes all drafts and refused messages of the account. */
+  clear(): void {
     for (const key of this.#keys()) this.#storage.removeItem(key);
     this.#written.clear();
+    this.#held.clear();
   }
 
   #heldPrefix(conversation: string): string {

@@ -38,8 +38,8 @@ const LOGIN_TIMEOUT_MS = 5_000;
 export class TabChannel {
   readonly #channel = new BroadcastChannel('conclave');
   readonly #devices: DeviceStorage;
-  /** The IDs of the tabs that have replied during the current `openTabs`. */
-  readonly #responders = new Set<string>();
+  /** For each call of `openTabs` in progress, the IDs of the tabs that have replied. */
+  readonly #responders = new Set<Set<string>>();
   /** By login code: the function that ends the wait of `requestLogin`. */
   readonly #pendingLogins = new Map<string, () => void>();
 
@@ -65,7 +65,7 @@ export class TabChannel {
       case 'who-is-there':
         return this.#broadcast({ kind: 'here', tab });
       case 'here':
-        this.#responders.add(message.tab);
+        for (const responders of this.#responders) responders.add(message.tab);
         return;
       case 'left':
         return this.onTabClosed();
@@ -88,7 +88,8 @@ export class TabChannel {
    */
   async openTabs(): Promise<ReadonlySet<string>> {
     const { tab } = this.#devices;
-    this.#responders.clear();
+    const responders = new Set<string>();
+    this.#responders.add(responders);
 
     for (let polls = 0; polls < MAX_POLLS; polls += 1) {
       this.#broadcast({ kind: 'who-is-there', from: tab });
@@ -100,7 +101,7 @@ export class TabChannel {
       const locks = await navigator.locks?.query().catch(() => null);
       const tabsWithLock = new Set(locks?.held?.map(({ name = '' }) => name));
       const isBusy = (other: string): boolean =>
-        other !== tab && !this.#responders.has(other) && tabsWithLock.has(other);
+        other !== tab && !responders.has(other) && tabsWithLock.has(other);
 
       // Only a tab that has not released its device is worth waiting for.
       const isHeldByBusyTab = ({ holder }: Device): boolean =>
@@ -108,7 +109,8 @@ export class TabChannel {
       if (!this.#devices.all().some(isHeldByBusyTab)) break;
     }
 
-    return new Set(this.#responders);
+    this.#responders.delete(responders);
+    return responders;
   }
 
   leave(): void {

@@ -6,9 +6,12 @@ import { DAY_MS } from '../../../../src/base/units.ts';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { clientKey } from '../../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { signInTitle } from '../../../../src/web/chat/model/titles.ts';
 import { onInput } from '../../../../src/web/chat/session/attention.ts';
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
+import { Drafts } from '../../../../src/web/chat/session/drafts.ts';
 import { BrowserNotifications } from '../../../../src/web/chat/session/notifications.ts';
 import { checkedLogin } from '../../../chat/harness.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -82,8 +85,8 @@ const ENDINGS = [
   ['too many newer clients', 'session has ended', logInManyDevices],
 ] as const;
 
-async function setUp() {
-  const cluster = new Cluster();
+async function setUp(rules?: typeof NEXT_RULES) {
+  const cluster = new Cluster(rules);
   const browser = new Browser(cluster, new Dice(1));
   onTestFinished(() => browser.restore());
   browser.hasFocus = false;
@@ -137,6 +140,83 @@ describe.each(['connected', 'offline'])('a login that ends in background tabs th
     expect(shown).toEqual([`Sign in · Conclave: ${tabs[0].state.notice}`]);
     expect(shown[0]).toContain(sentence);
     expect(visible.size).toBe(1);
+  });
+});
+
+const SHUTTING_OUT = ['a deletion', 'a ban', "an operator's logout", 'another device'];
+const makeGuest = applying(
+  operate({ kind: 'registration', registration: 'invited' }),
+  operate({ kind: 'reset', name: 'ann', passwordHash: 'hash', forMs: DAY_MS }),
+  operate({ kind: 'make-guest', name: 'ann' }),
+);
+
+describe.each(['connected', 'offline'])('the drafts and unsent messages of tabs that are %s', (link) => {
+  it.each([...ENDINGS, ['make-guest', '', makeGuest] as const])(
+    'are deleted only if the browser is shut out: %s',
+    async (way, _, end) => {
+      const { cluster, browser, tabs, shared, settle } = await setUp();
+      const typed = (): string[] => {
+        const values = Array.from({ length: shared.length }, (__, at) => shared.getItem(shared.key(at)!));
+        return [...new Set(values.join().match(/typed-\w+/g))].sort();
+      };
+
+      tabs[0].tab.draftsOf('ann').save('ben', 'typed-draft');
+      if (link === 'offline') browser.setNetwork('down');
+      tabs[1].session.send({ to: 'ann', text: 'typed-unsent', about: 0 });
+      if (link === 'offline') await browser.pass(1_000);
+
+      end(cluster);
+      cluster.endBatch();
+      browser.setNetwork('up');
+      // These tabs cannot hear each other, so the first may take over the second's device.
+      await browser.waitForConnection(tabs[0]);
+      await settle();
+
+      expect(tabs.map(({ user }) => user)).toEqual(['', '']);
+      expect(typed()).toEqual(SHUTTING_OUT.includes(way) ? [] : ['typed-draft', 'typed-unsent']);
+    },
+  );
+});
+
+describe('a draft in a browser that is offline', () => {
+  const logOut = operate({ kind: 'log-out', name: 'ann' });
+  const ban = operate({ kind: 'ban', name: 'ann', note: '' });
+  const reset = operate({ kind: 'reset', name: 'ann', passwordHash: 'hash', forMs: DAY_MS });
+
+  it.each([
+    ['a logout, and then a reset', '', NEXT_RULES, [logOut, reset]],
+    ['a reset, and then a ban', '', NEXT_RULES, [reset, ban]],
+    ['a logout under version 12', '', RULES.slice(0, 12), [logOut]],
+    ['a ban under version 12', '', RULES.slice(0, 12), [ban]],
+    ['a reset under version 12', 'draft', RULES.slice(0, 12), [reset]],
+  ])('after %s is "%s"', async (_, expected, rules, commands) => {
+    const { cluster, browser, tabs, shared, settle } = await setUp(rules);
+    tabs[0].tab.draftsOf('ann').save('ben', 'draft');
+
+    browser.setNetwork('down');
+    applying(...commands)(cluster);
+    cluster.endBatch();
+    browser.setNetwork('up');
+    await browser.waitForConnection(tabs[0]);
+    await settle();
+    expect([tabs[0].user, new Drafts(shared, 'ann').of('ben')]).toEqual(['', expected]);
+  });
+});
+
+describe('a draft from after a sign-out', () => {
+  it('stays when a tab that is still signed out connects again', async () => {
+    const { cluster, browser, tabs, shared, settle, signIn } = await setUp();
+    applying(operate({ kind: 'log-out', name: 'ann' }))(cluster);
+    await settle();
+    await signIn(tabs[0]);
+    tabs[0].tab.draftsOf('ann').save('ben', 'new');
+
+    browser.setNetwork('down');
+    await browser.pass(1_000);
+    browser.setNetwork('up');
+    for (const page of tabs) await browser.waitForConnection(page);
+    await settle();
+    expect(new Drafts(shared, 'ann').of('ben')).toBe('new');
   });
 });
 
