@@ -74,7 +74,7 @@ export function addOptionChecks(client: ChatClient): ChatClient {
       } catch (error) {
         // Only `messages` returns no promise.
         if (name === 'messages') throw error;
-        return Promise.reject(error as Error);
+        return Promise.reject(error);
       }
       return Reflect.apply(method, client, args);
     });
