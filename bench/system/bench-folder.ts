@@ -72,6 +72,8 @@ export async function makeBenchFolder(
     limits: { ...RAISED_LIMITS, ...limits },
     secretFile,
     signUp: 'open',
+    // Most users of the benchmarks have no password, because hashing is slow.
+    openAccounts: 'everywhere',
   };
   writeFileSync(file, JSON.stringify(written, null, 2));
   return {

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { Address } from './address.ts';
 import type { ClusterFile } from './cluster-schema.ts';
+import type { RetiredSettings } from './retired-keys.ts';
 
 /** A configuration that has been read, validated and fully resolved. */
 export interface ClusterConfig {
@@ -22,10 +23,8 @@ export interface ClusterConfig {
   /** Who may sign up in a new cluster, and the hash of its first invitation's code. */
   readonly signUp?: ClusterFile['signUp'];
   readonly firstInvitationHash?: string | undefined;
-  /** Whether the routes that reveal the cluster are refused through a proxy and on the `https` port. */
-  readonly hideCluster?: boolean | undefined;
-  /** Whether the node applies the chat page's rules for new passwords to every client. */
-  readonly strictPasswords?: boolean | undefined;
+  /** The file's keys that are ignored, and only passed on to joining nodes. */
+  readonly retired?: RetiredSettings | undefined;
   readonly timings: Readonly<ClusterFile['timings']>;
   readonly limits: Readonly<ClusterFile['limits']>;
   /** The abuse limits, which apply per client address. `strangers` is their key in the configuration file. */
@@ -34,6 +33,8 @@ export interface ClusterConfig {
   readonly storage: Readonly<ClusterFile['storage']>;
   /** Absolute path of the file with the secret of the cluster; null if it has none. */
   readonly secretFile?: string | null;
+  /** Whether a running node's file names a secret, which that node may load only at its next start. */
+  readonly isSecretInFile?: boolean;
   /** Absolute paths of this machine's certificate and its key; null if it has none. */
   readonly tls?: CertificateFiles | null;
   /**
@@ -78,6 +79,13 @@ export interface NodeConfig {
   readonly irc?: Address;
   readonly ircTls?: Address;
 }
+
+/**
+ * Whether the node is more than a trial, because it has a secret. It then requires strong passwords, and
+ * hides the routes that reveal the cluster.
+ */
+export const isStrict = ({ secretFile = null, isSecretInFile = false }: ClusterConfig): boolean =>
+  secretFile !== null || isSecretInFile;
 
 /** The folder that holds all of a node's data. */
 export function nodeDataDir(config: ClusterConfig, node: NodeId): string {

@@ -59,7 +59,7 @@ const OPEN_ACCOUNTS = ['loopback', 'everywhere', 'nowhere'] as const;
 export const OpenAccountsSchema = withScope('shared', z.enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS)))
   .default('loopback')
   .describe(
-    'Where accounts can be created without a password. loopback: only through ports that listen on a loopback address, and not over HTTP once a publicUrl is set. everywhere: on all nodes. nowhere: on none. The cluster stores this at its first start; after that, use conclave settings.',
+    'Where accounts can be created without a password. loopback: only in a trial, which has no secret. everywhere: on all nodes. nowhere: on none. With a secret, only everywhere lets anybody use such an account. The cluster stores this at its first start; after that, use conclave settings.',
   );
 
 export const SIGN_UP_MODES = ['open', 'invited'] as const;
@@ -78,19 +78,6 @@ const FirstInvitationSchema = withScope(
   .optional()
   .describe(
     'The hash of the invitation that conclave init --invite-only printed. It does not reveal the code. Applies only to new clusters whose signUp is invited.',
-  );
-
-export const HideClusterSchema = withScope('reload', z.boolean({ error: 'must be true or false' }))
-  .optional()
-  .describe(
-    'If true, the node refuses /status, /metrics, /settings, /limits, /cluster and /events through a proxy and on its https port. Direct requests to its http port still work. conclave init sets it.',
-  );
-
-/** Not a shared setting, because nodes of 1.2.0 take it only from their files. */
-export const StrictPasswordsSchema = withScope('reload', z.boolean({ error: 'must be true or false' }))
-  .optional()
-  .describe(
-    "If true, the node applies the chat page's rules for new passwords to every client, also on loopback. New accounts then need a password, unless openAccounts is everywhere. Set it on all nodes. conclave init sets it.",
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
@@ -187,8 +174,6 @@ export const ClusterFileSchema = z
     openAccounts: OpenAccountsSchema,
     signUp: SignUpSchema,
     firstInvitationHash: FirstInvitationSchema,
-    hideCluster: HideClusterSchema,
-    strictPasswords: StrictPasswordsSchema,
     timings: TimingsSchema.prefault({}),
     limits: LimitsSchema.prefault({}),
     // The abuse limits, which apply per client address.

@@ -12,15 +12,7 @@ import { ClusterFileSchema } from './cluster-schema.ts';
 import { scopeOf, type Scope } from './scope.ts';
 
 /** The file's keys that hold a single setting. */
-const SINGLE_KEYS = [
-  'dataDir',
-  'secretFile',
-  'openAccounts',
-  'signUp',
-  'firstInvitationHash',
-  'hideCluster',
-  'strictPasswords',
-] as const;
+const SINGLE_KEYS = ['dataDir', 'secretFile', 'openAccounts', 'signUp', 'firstInvitationHash'] as const;
 /** The file's keys that hold a group of settings. Shared settings are stored and printed in this order. */
 const GROUPS = ['strangers', 'limits', 'timings', 'log', 'storage'] as const;
 type Group = (typeof GROUPS)[number];

@@ -1,4 +1,4 @@
-/* The common passwords that a node with `strictPasswords` refuses. It shares the list with the chat page. */
+/* The common passwords that a node with a secret refuses. It shares the list with the chat page. */
 
 import { createRequire } from 'node:module';
 import { programFile } from '../config/folders.ts';

@@ -40,6 +40,7 @@ beforeAll(async () => {
     // `strangers` is the configuration key of the abuse limits.
     strangers: { accountsPerHour: 10, trustedProxies: ['127.0.0.99'] },
     secret: newSecret(),
+    openAccounts: 'everywhere',
     tuned: true,
   });
   await connectAnnAndBob('1|ann', '1|bob');
@@ -193,7 +194,7 @@ describe('large output', () => {
     // This client logs in, and then leaves 100 large messages unread.
     const hello = 'hello|Yj2mp7v0QsX4tHnOzRcEw1|1\n';
     const nonReader = rawClient();
-    nonReader.write(`${hello}#1|1|deaf|secret\n`);
+    nonReader.write(`${hello}#1|1|deaf|secret words\n`);
     await nonReader.untilReceived('#1|ok');
     nonReader.stopReading();
     const friend = await createUser('friend-of-deaf');
@@ -240,7 +241,7 @@ describe('quotas', () => {
 
   it.runIf(hasOtherAddresses)('limits the accounts that one address creates per hour', async () => {
     const client = rawClient(OTHER_ADDRESS);
-    for (let n = 0; n < 11; n += 1) client.write(`1|crowd-${n}|secret\n`);
+    for (let n = 0; n < 11; n += 1) client.write(`1|crowd-${n}|secret words\n`);
     expect(await client.untilReceived('within an hour')).toContain(
       'Your address has created 10 accounts within an hour, nothing was done: try again later',
     );
@@ -320,9 +321,9 @@ describe('malicious and malformed text', () => {
     const client = await cluster.connect(NODE);
     // The first name starts with a Cyrillic letter.
     for (const name of ['аnn', 'ann\u{200b}', 'an\u{301}n', 'a b', '']) {
-      expect(await client.ask(`1|${name}|secret`), name).toContain('Please give a valid input');
+      expect(await client.ask(`1|${name}|secret words`), name).toContain('Please give a valid input');
     }
-    expect(await client.ask('1|ANN|secret')).toContain('already exists');
+    expect(await client.ask('1|ANN|secret words')).toContain('already exists');
     for (const name of ['__proto__', 'constructor', 'toString']) {
       expect(await client.ask(`1|${name}`)).toContain(`${name}123`);
       expect(await client.ask(`3|${name}|x`)).toContain(`Sender ${name} sends a new message x to ${name}`);
@@ -471,7 +472,7 @@ describe('HTTP port', () => {
 
 it('all nodes have the same state after the abuse, also after a kill and restart', async () => {
   const proto = await cluster.connect(NODE);
-  await proto.ask('1|__proto__|secret');
+  await proto.ask('1|__proto__|secret words');
   expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
 
   await cluster.killAll();
@@ -479,7 +480,7 @@ it('all nodes have the same state after the abuse, also after a kill and restart
   await cluster.untilReady();
   await connectAnnAndBob('0|ann123', '0|bob123');
   expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
-  expect(await (await cluster.connect('n3')).ask('0|__proto__123|secret')).toBe(
+  expect(await (await cluster.connect('n3')).ask('0|__proto__123|secret words')).toBe(
     'user : __proto__ is now logged in',
   );
 });

@@ -8,18 +8,17 @@ import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 it('node and up start with the last valid settings, and status and doctor report the typo once', async () => {
-  // With `strictPasswords`, new accounts need a password, which shows whether the last valid settings are in
-  // use. The cluster does not store that setting.
+  // With the secret, new accounts need a password, which shows that the last valid settings are in use.
   const cluster = await RealCluster.launch({ nodes: 1, secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;
-  const valid = readFileSync(file, 'utf8').replace('{', '{"strictPasswords":true,');
+  const valid = readFileSync(file, 'utf8').replace('{', '{"log":{"level":"debug"},');
   writeFileSync(file, valid);
-  await cluster.untilLogged('n1', 'strictPasswords');
+  await cluster.untilLogged('n1', 'log.level');
   await cluster.killAll();
 
   // First typo: a missing comma.
-  writeFileSync(file, valid.replace('"strictPasswords":true,', '"strictPasswords":false '));
+  writeFileSync(file, valid.replace('"debug"},', '"debug"} '));
   cluster.start('n1');
   await cluster.untilReady();
   expect(await (await cluster.connect('n1')).ask('1|ann')).toContain('password');

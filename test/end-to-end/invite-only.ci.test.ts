@@ -119,11 +119,7 @@ it.each([
 
 it('gives a joining node its settings, but not the hash of the code', async () => {
   const settings: unknown = await (await request('/settings?shared')).json();
-  expect(SettingsSchema.parse(settings)).toMatchObject({
-    signUp: 'invited',
-    hideCluster: true,
-    strictPasswords: true,
-  });
+  expect(SettingsSchema.parse(settings)).toMatchObject({ signUp: 'invited' });
   expect(settings).not.toHaveProperty('firstInvitationHash');
 });
 
@@ -138,10 +134,12 @@ it('serves the chat page and health checks outside, and gives the cluster page d
   expect(await (await request('/cluster')).text()).toContain(`http://127.0.0.1:${ports.http}`);
 });
 
-it('shows the cluster through a proxy once hideCluster is false', async () => {
-  editConfig({ hideCluster: false });
-  await until('the edit applies', async () => (await request('/status', PROXIED)).ok);
-  expect(await statusOverHttps('/status')).toBe(200);
+it('ignores the retired keys, and passes them on to joining nodes', async () => {
+  editConfig({ hideCluster: false, strictPasswords: false });
+  await until('the edit applies', async () =>
+    (await (await request('/settings')).text()).includes('hideCluster'),
+  );
+  expect([(await request('/status', PROXIED)).status, await statusOverHttps('/status')]).toEqual([403, 403]);
 });
 
 it('doctor mentions sign-up at the public URL once an operator opens it', async () => {
@@ -152,14 +150,9 @@ it('doctor mentions sign-up at the public URL once an operator opens it', async 
   );
 });
 
-it('refuses common and missing passwords on loopback, until strictPasswords is false', async () => {
+it('refuses common and missing passwords on loopback', async () => {
   expect(await ask('1|cat|Sunshine2024!')).toContain('among the first that anybody tries');
   expect(await ask('1|cat')).toContain('use 1|name|password');
-
-  editConfig({ strictPasswords: false });
-  await until('the edit applies', async () => (await ask('1|cat|monkey')).startsWith('Success'));
-  expect(await ask('1|dan')).toContain('Success');
-  expect(await conclave.report({ folder }, 'doctor')).toContain('add "strictPasswords": true');
 });
 
 it('has the code in no file or log', async () => {
@@ -186,6 +179,6 @@ it('takes the mode from CONCLAVE_SIGN_UP, and does not start if that is misspell
   expect([misspelled.code, misspelled.stderr]).toEqual([2, expect.stringContaining('open or invited')]);
 
   node = new Command(['node', 'n1'], folder, BIN, { CONCLAVE_SIGN_UP: 'invited' });
-  expect(await ask('1|eve')).toContain('invitation');
+  expect(await ask('1|eve|a long password')).toContain('invitation');
   await untilInvited();
 });

@@ -19,7 +19,7 @@ import { until } from '../support/until.ts';
 let load: ClusterUnderLoad;
 
 beforeAll(async () => {
-  load = await ClusterUnderLoad.launch();
+  load = await ClusterUnderLoad.launch({ openAccounts: 'everywhere' });
 });
 
 afterAll(() => load?.remove());

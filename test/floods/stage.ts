@@ -110,6 +110,8 @@ export class Stage {
     const config = JSON.stringify({
       nodes: [{ id: 'n1', ...Object.fromEntries(addresses) }],
       secretFile: SECRET_FILE_NAME,
+      // Hashing a password for each of the crowd would take too long.
+      openAccounts: 'everywhere',
       signUp: 'open',
       tls: { certFile: certificate('first.pem'), keyFile: certificate('first.key.pem') },
       limits: LIMITS,

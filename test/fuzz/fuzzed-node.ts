@@ -216,6 +216,7 @@ export class FuzzedNode {
     const config = {
       nodes: [{ id: 'n1', ...addresses }],
       secretFile: SECRET_FILE_NAME,
+      openAccounts: 'everywhere',
       signUp: 'open',
       timings: { commandTimeoutMs: LONG_TIMEOUT_MS, unframedAfterMs: 0 },
     };

@@ -41,7 +41,7 @@ const NOT_VARIED: Readonly<Record<string, string>> = {
   'pipe.maxLineBytes': 'no client sends a line near the lowest limit',
   'pipe.ownMachine': 'no client has a loopback address',
   'pipe.openAccounts': 'the only listener is on loopback, and the clients need their open accounts',
-  'pipe.strictPasswords': 'it refuses single lines, before any command is submitted',
+  'pipe.isStrict': 'it refuses single lines, before any command is submitted',
   'pipe.cutOffAfterMs': 'only a real node checks its contact to the leader',
   'pipe.ircAddress': 'no client speaks IRC',
   'pipe.clientLimits.trustedProxies': 'no client uses a proxy',

@@ -51,6 +51,8 @@ export interface RealClusterOptions {
   readonly secret?: string;
   /** With a secret, the file chooses open sign-up, unless this omits the key. */
   readonly signUp?: 'unset';
+  /** Set it to `everywhere` if a cluster with a secret needs accounts without a password. */
+  readonly openAccounts?: 'everywhere';
   /** The address of the client and HTTP ports, if it is not 127.0.0.1. */
   readonly host?: string | undefined;
   /** The URL for browsers, if it is not each node's own address. */
@@ -139,9 +141,20 @@ export class RealCluster {
     const timings = { ...GENEROUS_TIMINGS, ...options.timings };
     const log = { segmentBytes: SEGMENT_BYTES, ...storage };
     const signUp = secret === undefined || options.signUp === 'unset' ? undefined : 'open';
+    const { openAccounts } = options;
     writeFileSync(
       file,
-      JSON.stringify({ nodes, signUp, timings, limits, strangers, storage: log, tls, secretFile }),
+      JSON.stringify({
+        nodes,
+        signUp,
+        openAccounts,
+        timings,
+        limits,
+        strangers,
+        storage: log,
+        tls,
+        secretFile,
+      }),
     );
 
     const nextProgram = options.nextRules

@@ -1,13 +1,11 @@
 /* Tests where the page asks for a password, and which new ones it refuses. The tests share ann's page. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
 import type { Browser, Locator } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
@@ -152,14 +150,12 @@ describe('passwords on the chat page (needs Chromium)', () => {
     expect(cluster.linesOf('n1').filter((line) => line.includes('account-deleted'))).toHaveLength(2);
   });
 
-  it("shows the refusal of a node with strictPasswords in the user's language", async () => {
-    const { file } = cluster.config;
-    writeFileSync(file, readFileSync(file, 'utf8').replace('{', '{ "strictPasswords": true,'));
-    const probe = await cluster.connect('n1');
-    await until('the edit applies', async () => (await probe.ask('1|dora|monkey')).includes('8 characters'));
+  it("shows the refusal of a node with a secret in the user's language", async () => {
+    const strict = await RealCluster.launch({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' });
+    onTestFinished(() => strict.remove());
 
     // With an empty list, the page lets the password through to the node.
-    const { page } = await Person.open(cluster, 'n1', 'eva', browser, {
+    const { page } = await Person.open(strict, 'n1', 'eva', browser, {
       locale: 'de',
       serviceWorkers: 'block',
     });

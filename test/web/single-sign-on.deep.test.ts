@@ -204,19 +204,19 @@ describe('single sign-on and password reset in the browser', () => {
     const setup = await cluster.connect('n2');
     // A busy node may refuse to hash the password.
     await until('bob exists', async () =>
-      /Success|different username/.test(await setup.ask('1|bob|forgotten')),
+      /Success|different username/.test(await setup.ask('1|bob|long forgotten')),
     );
 
     const bobsPage = await newPage();
     await button('Sign in', bobsPage).first().click();
     await bobsPage.getByLabel('Name').fill('bob');
-    await bobsPage.getByLabel('Password').fill('forgotten');
+    await bobsPage.getByLabel('Password').fill('long forgotten');
     await button('Sign in', bobsPage).last().click();
 
     await openAccount(bobsPage);
     await bobsPage.getByText('Email address').first().click();
     await bobsPage.getByLabel('Email address').fill('bob@example.com');
-    await bobsPage.getByLabel('Current password').filter({ visible: true }).fill('forgotten');
+    await bobsPage.getByLabel('Current password').filter({ visible: true }).fill('long forgotten');
     await button('Save', bobsPage).click();
     await bobsPage.getByText('Open the link that was sent to bob@example.com').waitFor();
     const confirmationPage = await bobsPage.context().newPage();

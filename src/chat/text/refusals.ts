@@ -369,6 +369,8 @@ const NODE_REFUSALS = {
   'password-is-chat-name': 'this password is the name of this chat, choose another one',
   'password-is-temporary': 'this is the one-time password, choose another one',
   'password-common': 'this password is among the first that anybody tries, choose another one',
+  // denied
+  'account-closed': 'this account has no password: ask an operator to set one',
   // taken
   'name-confusable': 'Username {subject} looks like that of somebody else. Please try a different username.',
   'display-name-confusable': '{subject} looks like the name of another account',

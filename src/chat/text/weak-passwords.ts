@@ -1,6 +1,6 @@
 /*
  * The checks of a new password. A node runs `passwordFault` where other machines can connect. The chat page
- * runs `strictPasswordFault`, and so does a node that has the setting `strictPasswords`.
+ * runs `strictPasswordFault`, and so does a node that has a secret.
  */
 
 import { refusalText } from './refusals.ts';

@@ -8,6 +8,7 @@ import { dialAddress, formatAddress, parseAddress } from '../../config/address.t
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import { ADVERTISED } from '../../config/load-config.ts';
+import { RETIRED_KEYS } from '../../config/retired-keys.ts';
 import { type IgnoredSetting, type SharedValues } from '../../config/shared-settings.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
@@ -22,10 +23,10 @@ export interface SettingsReport {
 }
 
 /**
- * Keys that are not compared. Logging may differ between nodes, and the other two describe the settings
- * stored in the log.
+ * Keys that are not compared. Logging may differ between nodes, `shared` and `ignored` describe the settings
+ * stored in the log, and the retired keys have no effect.
  */
-const NOT_COMPARED = new Set(['log', 'shared', 'ignored']);
+const NOT_COMPARED = new Set(['log', 'shared', 'ignored', ...RETIRED_KEYS]);
 /**
  * Limits that are not compared. Their defaults differ between versions, and they have no effect once the
  * cluster exists.
@@ -67,20 +68,6 @@ export function differentSettings(
     const variants = [...sourcesByValue].map(([value, names]) => `${value} (${names.join(', ')})`);
     return `${key} differs between nodes: ${variants.join(', ')}. Set the same value in all files`;
   });
-}
-
-export const hasStrictPasswords = ({ settings }: SettingsReport): boolean =>
-  (settings as { readonly strictPasswords?: boolean }).strictPasswords === true;
-
-/**
- * Names the nodes and files that lack `strictPasswords`, although others have it. `differentSettings` leaves
- * them out, as if their release were too old for the setting. But weak passwords get in through them. Pure.
- */
-export function partlyStrictPasswords(all: readonly SettingsReport[]): readonly string[] {
-  const lacking = all.filter((report) => !hasStrictPasswords(report)).map((report) => report.of);
-  if (lacking.length === 0 || lacking.length === all.length) return [];
-
-  return [`strictPasswords is off in ${joinWithAnd(lacking)}, but on elsewhere. Set it in all files`];
 }
 
 /** Returns the shared settings that a node's file still contains. The node ignores them. */

@@ -370,8 +370,6 @@ export function configFor(
       signUp: 'invited',
       firstInvitationHash: invitationKeyOf(invitationCode),
     }),
-    hideCluster: true,
-    strictPasswords: true,
     limits: { whenFull: 'refuse' },
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),

@@ -13,7 +13,7 @@ import { existsSync, statSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
-import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import { isStrict, nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import { ENDPOINTS, longestFrame } from '../../config/check-cluster.ts';
 import { missingNodeError } from '../../config/config-error.ts';
 import { settingsWithScope, valueIn, withValues } from '../../config/declared-settings.ts';
@@ -336,6 +336,7 @@ export class SettingsFile {
   #apply(fileConfig: ClusterConfig): void {
     const next = effectiveConfig(this.inForce, fileConfig, this.#self);
     const changes = differences(this.inForce, next, this.#self);
+    const changesStrictness = isStrict(this.inForce) !== isStrict(next);
 
     // What still differs from the file waits for a restart. Other nodes' addresses are left out of that list.
     // They differ only while a change of this node's own address waits, and that change is listed.
@@ -365,7 +366,7 @@ export class SettingsFile {
     if (changes.some(({ key }) => key === 'log.level')) this.#logger.level = next.log.level;
     if (!logsBeforeApplying) logChanges();
 
-    if (changes.length === 0) return;
+    if (changes.length === 0 && !changesStrictness) return;
     const keys = new Set(changes.map(({ key }) => key));
     for (const listener of this.#listeners) listener(keys);
   }
@@ -405,7 +406,8 @@ function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self
   const tls = current.tls && fileConfig.tls ? fileConfig.tls : (current.tls ?? null);
 
   const nodes = effectiveNodes(current, fileConfig, self);
-  return { ...next, nodes, limits, tls, shared: fileConfig.shared };
+  const { shared, retired, secretFile = null } = fileConfig;
+  return { ...next, nodes, limits, tls, shared, retired, isSecretInFile: secretFile !== null };
 }
 
 /**
@@ -473,7 +475,7 @@ const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): b
  */
 function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
   const { dataDir, secretFile, tls, nodes } = config;
-  const { openAccounts, signUp, hideCluster, strictPasswords, ...groups } = settingsOf(config);
+  const { openAccounts, signUp, ...groups } = settingsOf(config);
 
   // Of the other nodes, only the addresses that the log does not store matter here.
   const nodeSettings = nodes.flatMap((node) => [
@@ -490,8 +492,6 @@ function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<strin
     ['tls.keyFile', tls?.keyFile],
     ['openAccounts', openAccounts],
     ['signUp', signUp],
-    ['hideCluster', hideCluster],
-    ['strictPasswords', strictPasswords],
     ...Object.entries(groups).flatMap(([group, settings]) =>
       Object.entries(settings).map(([key, value]) => [`${group}.${key}`, value] as const),
     ),

@@ -11,7 +11,7 @@ import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/administrat
 import type { ChatLimits } from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
 import type { WhenFull } from '../../chat/state/when-full.ts';
-import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { isStrict, type ClusterConfig } from '../../config/cluster-config.ts';
 import { settingsWithScope } from '../../config/declared-settings.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { CONNECTIONS_PER_ADDRESS, LimitsSchema } from '../../config/limits-schema.ts';
@@ -90,7 +90,7 @@ const OUTPUT_HEAP_SHARE = 1 / 8;
 
 /** Converts the configuration and the connection limit to the pipe service's options. */
 export function pipeOptions(config: ClusterConfig, maxConnections: number, heapBytes: number): PipeOptions {
-  const { nodes, timings, limits, strangers: abuseLimits, strictPasswords = false } = config;
+  const { nodes, timings, limits, strangers: abuseLimits } = config;
   return {
     ...DEFAULT_PIPE_OPTIONS,
     commandTimeoutMs: timings.commandTimeoutMs,
@@ -114,19 +114,17 @@ export function pipeOptions(config: ClusterConfig, maxConnections: number, heapB
     commandsPerSecond: limits.commandsPerSecond,
     commandBurst: limits.commandsPerSecond * 2,
     openAccounts: openAccountsOf(config),
-    strictPasswords,
+    isStrict: isStrict(config),
   };
 }
 
 /**
- * Where this node creates accounts without a password. No password is weaker than any, so `strictPasswords`
- * ends the default exception for loopback. `everywhere` stays, because an operator has chosen it.
+ * Where this node creates accounts without a password. A secret ends the default exception for loopback,
+ * because the users of a tunnel or proxy arrive there too. `everywhere` stays, because an operator has chosen
+ * it.
  */
-export const openAccountsOf = ({
-  openAccounts,
-  strictPasswords,
-}: ClusterConfig): PipeOptions['openAccounts'] =>
-  strictPasswords === true && openAccounts === 'loopback' ? 'nowhere' : openAccounts;
+export const openAccountsOf = (config: ClusterConfig): PipeOptions['openAccounts'] =>
+  isStrict(config) && config.openAccounts === 'loopback' ? 'nowhere' : config.openAccounts;
 
 /** The conversation limits for a new cluster. An operator can change them later. */
 export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimits => ({

@@ -38,7 +38,14 @@ import type { HookSource } from '../webhooks/webhook-senders.ts';
 import { addHookRoutes, isHookRequest, withoutStraySlashes } from '../webhooks/webhooks.ts';
 import type { SingleSignOn } from '../sso/single-sign-on.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
-import { ClientAddresses, HttpGate, senderOf, type ProxyRules, type SiteNode } from './http-gate.ts';
+import {
+  ClientAddresses,
+  HttpGate,
+  isOriginOf,
+  senderOf,
+  type ProxyRules,
+  type SiteNode,
+} from './http-gate.ts';
 import type { StatusSource } from '../../status/node-status.ts';
 import { addRestartRoutes } from './admin/restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
@@ -74,7 +81,7 @@ export interface HttpServerOptions {
   readonly nodes?: () => readonly SiteNode[];
   /** The nodes at their `http` addresses, even if they have public URLs. */
   readonly directNodes?: () => readonly SiteNode[];
-  /** The setting `hideCluster`. */
+  /** Whether the routes in `hidden-routes.ts` are refused from outside. */
   readonly hidesCluster?: () => boolean;
   /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
   readonly isSignUpPending?: () => boolean;
@@ -478,9 +485,13 @@ function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
     const sender = senderOf(request.raw);
     const isLocal = options.reach?.() === 'loopback' && !sender.isThroughProxy;
 
-    // The cluster page reads each node's events, which a hidden cluster refuses at its public URLs.
+    // The cluster page reads each node's events, which a hidden cluster refuses at its public URLs. If the
+    // page itself was served at one, those URLs lead straight to the nodes, as the published ports of
+    // containers do.
     const hidesCluster = options.hidesCluster?.() === true;
-    const needsDirectNodes = hidesCluster && request.url.split('?')[0] === '/cluster';
+    const publicNodes = nodes().filter(({ isPublic }) => isPublic);
+    const isAtPublicUrl = isOriginOf(publicNodes, `http://${request.headers.host}`);
+    const needsDirectNodes = hidesCluster && request.url.split('?')[0] === '/cluster' && !isAtPublicUrl;
 
     return {
       nodes: needsDirectNodes ? directNodes() : nodes(),

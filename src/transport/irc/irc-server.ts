@@ -199,7 +199,7 @@ export class IrcServer {
     if (names.length === 0) return;
 
     const [toChat, serviceSide] = duplexPair();
-    const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;
+    const listener = { reach: 'loopback', framing: 'lines', by: 'irc', isInternal: true } as const;
     // This connection has no real socket.
     const tcp = new Socket();
     serviceSide.once('close', () => tcp.destroy());

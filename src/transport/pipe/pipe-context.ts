@@ -75,7 +75,7 @@ export interface PipeContext {
    * besides the built-in ones.
    */
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
-  /** The list for `strictPasswords`, in lower case. The first call may be slow. */
+  /** The passwords that a node with a secret refuses, in lower case. The first call may be slow. */
   readonly commonPasswords?: () => ReadonlySet<string>;
   /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
   readonly isSignUpPending?: () => boolean;
@@ -165,6 +165,8 @@ export interface PipeListener {
    * other nodes.
    */
   readonly by?: 'tls' | 'irc';
+  /** Marks the node's own connection, which deletes the temporary accounts that IRC clients have left. */
+  readonly isInternal?: boolean;
   /** The timeout for password checks on this listener, if it is longer than the command timeout. */
   readonly passwordWithinMs?: number;
   /** Returns the client address of a proxied connection, according to the currently trusted proxies. */
@@ -239,8 +241,10 @@ export interface PipeOptions {
    * The listeners through which accounts without a password may be created: those on loopback, all, or none.
    */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
-  /** Whether new passwords must pass the chat page's checks, on every listener. */
-  readonly strictPasswords: boolean;
+  /**
+   * Whether the node has a secret. New passwords must then pass the chat page's checks, on every listener.
+   */
+  readonly isStrict: boolean;
   /**
    * The `host:port` that is suggested to IRC clients that connect to the wrong port; null if there is none.
    */
@@ -273,6 +277,6 @@ export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   passwordsAtOnce: 2,
   maxActivePatterns: 8,
   openAccounts: 'loopback',
-  strictPasswords: false,
+  isStrict: false,
   ircAddress: null,
 };

@@ -3,11 +3,11 @@ import { checkExposure } from '../../../src/cli/diagnose/exposure.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
 
 /** The findings for a single node on loopback, whose entry in the configuration has these changes. */
-function findings(changes: object, registration = 'invited', strictPasswords = true): readonly string[] {
+function findings(changes: object, registration = 'invited'): readonly string[] {
   const node = { id: 'n1', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3', ...changes };
   const hasTls = Object.keys(changes).some((key) => key.endsWith('Tls'));
   const tls = hasTls ? { certFile: 'cert', keyFile: 'key' } : {};
-  const config = resolveConfig(JSON.stringify({ nodes: [node], tls, strictPasswords }), '/c.json');
+  const config = resolveConfig(JSON.stringify({ nodes: [node], tls }), '/c.json');
   return checkExposure({
     members: [],
     config,
@@ -24,13 +24,6 @@ describe('conclave doctor', () => {
       expect(findings(changes)).toEqual([]);
     },
   );
-
-  it('suggests strictPasswords only beyond loopback', () => {
-    expect(findings({ http: '0.0.0.0:3' }, 'invited', false)).toEqual([
-      expect.stringContaining('strictPasswords'),
-    ]);
-    expect(findings({}, 'invited', false)).toEqual([]);
-  });
 
   it('does not mention open sign-up on loopback', () => {
     expect(findings({ publicUrl: 'http://localhost:9000', client: '[::1]:2' }, 'open')).toEqual([]);

@@ -24,14 +24,6 @@ describe('the configuration that conclave init writes', () => {
     expect(secretFile).toBe('/x/cluster.secret.json');
   });
 
-  it('leaves sign-up open without --invite-only, but hides the cluster from proxies', () => {
-    expect(load(['192.0.2.11'])).toMatchObject({
-      signUp: undefined,
-      hideCluster: true,
-      strictPasswords: true,
-    });
-  });
-
   it('uses --data as the data folder, and ./data by default', () => {
     expect(load(['192.0.2.11']).dataDir).toBe('/x/data');
     expect(load(['192.0.2.11'], { data: '/var/lib/conclave' }).dataDir).toBe('/var/lib/conclave');

@@ -65,7 +65,14 @@ export class Walk {
   static async start({ program, variables }: WalkOptions): Promise<Walk> {
     const secret = newSecret();
     const timings = { commandTimeoutMs: TIMEOUT_MS };
-    const cluster = await RealCluster.prepare({ nodes: 1, irc: true, secret, timings, tuned: true });
+    const cluster = await RealCluster.prepare({
+      nodes: 1,
+      irc: true,
+      secret,
+      openAccounts: 'everywhere',
+      timings,
+      tuned: true,
+    });
     const servers = await ExternalServers.open();
     try {
       const walk = new Walk(cluster, secret, servers, await bootstrapWorstChat(cluster.config));

@@ -7,6 +7,7 @@
 
 import { pino } from 'pino';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { isStrict } from '../../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { SettingsFile } from '../../../src/node/settings/settings-file.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -54,6 +55,19 @@ const write = (file: object | string): void =>
 beforeEach(() => start(validFile()));
 
 describe('SettingsFile live reload', () => {
+  it('makes a node strict as soon as its file names a secret, and notifies the listeners', () => {
+    const seen: boolean[] = [];
+    settings.whenChanged(() => seen.push(isStrict(settings.inForce)));
+    write(validFile({ secretFile: 'cluster.secret.json' }));
+    expect(seen).toEqual([true]);
+  });
+
+  it('keeps a node strict whose file no longer names its secret', () => {
+    start(validFile({ secretFile: 'cluster.secret.json' }));
+    write(validFile());
+    expect(isStrict(settings.inForce)).toBe(true);
+  });
+
   it('applies changes at once, and logs the old and new value of each', () => {
     const { inForce } = settings;
     write(

@@ -1143,6 +1143,7 @@ export const answers: Language['answers'] = {
   'password-common': 'Dieses Passwort ist zu leicht zu erraten. Wähle ein anderes.',
   'mailbox-full': '{subject} hat {limit} nicht zugestellte Nachrichten. Mehr sind nicht erlaubt.',
   'service-full': 'Dieser Server ist voll ({subject}={limit}). Bitte einen Betreiber, das Limit zu erhöhen.',
+  'account-closed': 'Dieses Konto hat kein Passwort. Bitte einen Betreiber, eins festzulegen.',
   'too-many-accounts': 'Von deiner Adresse wurden in der letzten Stunde {limit} Konten angelegt. Versuch es später noch einmal.',
   'passwords-busy': 'Der Server ist mit dem Prüfen von Passwörtern ausgelastet.',
   'password-slow': 'Der Server ist mit dem Prüfen von Passwörtern ausgelastet.',

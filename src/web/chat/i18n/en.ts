@@ -1118,6 +1118,7 @@ export const answers = {
   'password-common': 'This password is too easy to guess. Choose another one.',
   'mailbox-full': '{subject} has {limit} undelivered messages, which is the limit.',
   'service-full': 'This server is full ({subject}={limit}). Ask an operator to raise that limit.',
+  'account-closed': 'This account has no password. Ask an operator to set one.',
   'too-many-accounts': '{limit} accounts were created from your address in the last hour. Try again later.',
   'passwords-busy': 'The server is busy checking passwords.',
   'password-slow': 'The server is busy checking passwords.',

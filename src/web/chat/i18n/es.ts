@@ -1143,6 +1143,7 @@ export const answers: Language['answers'] = {
   'password-common': 'Esta contraseña es demasiado fácil de adivinar. Elige otra.',
   'mailbox-full': '{subject} tiene {limit} mensajes sin entregar, que es el límite.',
   'service-full': 'Este servidor está lleno ({subject}={limit}). Pide a un operador que aumente ese límite.',
+  'account-closed': 'Esta cuenta no tiene contraseña. Pide a un operador que le asigne una.',
   'too-many-accounts': 'Se han creado {limit} cuentas desde tu dirección en la última hora. Inténtalo más tarde.',
   'passwords-busy': 'El servidor está ocupado comprobando contraseñas.',
   'password-slow': 'El servidor está ocupado comprobando contraseñas.',

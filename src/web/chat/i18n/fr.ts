@@ -1143,6 +1143,7 @@ export const answers: Language['answers'] = {
   'password-common': 'Ce mot de passe est trop facile à deviner. Choisissez-en un autre.',
   'mailbox-full': '{subject} a {limit} messages non distribués, ce qui est la limite.',
   'service-full': 'Ce serveur est plein ({subject}={limit}). Demandez à un opérateur d’augmenter cette limite.',
+  'account-closed': 'Ce compte n’a pas de mot de passe. Demandez à un opérateur d’en définir un.',
   'too-many-accounts': '{limit} comptes ont été créés depuis votre adresse dans la dernière heure. Réessayez plus tard.',
   'passwords-busy': 'Le serveur est occupé à vérifier des mots de passe.',
   'password-slow': 'Le serveur est occupé à vérifier des mots de passe.',

@@ -1,4 +1,4 @@
-/* Lists every way to set a password, and tries each with and without the setting `strictPasswords`. */
+/* Lists every way to set a password, and tries each with and without a secret. */
 
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../../src/config/load-config.ts';
@@ -8,17 +8,19 @@ import { SEED } from '../../../support/authenticator.ts';
 import { SimulatedIrcClient } from '../../irc/simulated-irc-client.ts';
 import { ANN, GuardedChat } from './guarded-chat.ts';
 
+const SECRET = { secretFile: 'cluster.secret.json' };
+
 /** A chat of the team Acme Labs, whose nodes have these keys in their files. */
 function chatWith(keys: object): GuardedChat {
   const nodes = [{ id: 'n1', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3' }];
   const config = resolveConfig(JSON.stringify({ nodes, ...keys }), '/c.json');
-  const { strictPasswords, openAccounts } = pipeOptions(config, 100, 1e9);
+  const { isStrict, openAccounts } = pipeOptions(config, 100, 1e9);
 
   const chat = new GuardedChat();
   chat.set('teamName', 'Acme Labs');
   for (const { service } of chat.base.harness.nodes) {
     Object.assign(service.context, { commonPasswords });
-    Object.assign(service.context.options, { strictPasswords, openAccounts });
+    Object.assign(service.context.options, { isStrict, openAccounts });
   }
   return chat;
 }
@@ -79,9 +81,9 @@ const WAYS: readonly Way[] = [
 
 describe.each(WAYS)('%s', (_way, name, setPassword) => {
   /** The reply, and whether the account then has that password. */
-  async function attempt(strictPasswords: boolean, password: string): Promise<readonly [string, boolean]> {
+  async function attempt(keys: object, password: string): Promise<readonly [string, boolean]> {
     // Two ways start from an account without a password.
-    const chat = chatWith({ strictPasswords, openAccounts: 'everywhere' });
+    const chat = chatWith({ ...keys, openAccounts: 'everywhere' });
     const reply = await setPassword(chat, password);
     return [reply, chat.machine.credentialById(`${name}123`)?.passwordHash === `hash of ${password}`];
   }
@@ -92,40 +94,41 @@ describe.each(WAYS)('%s', (_way, name, setPassword) => {
     [`${name}-2024!`, 'is your name'],
     ['AcmeLabs1!', 'the name of this chat'],
     ['Conclave2024', 'the name of this chat'],
-  ])('refuses %s under strictPasswords', async (password, reason) => {
-    expect(await attempt(true, password)).toEqual([expect.stringContaining(reason), false]);
+  ])('refuses %s with a secret', async (password, reason) => {
+    expect(await attempt(SECRET, password)).toEqual([expect.stringContaining(reason), false]);
   });
 
-  it('sets a good password under strictPasswords, and a weak one without', async () => {
-    expect(await attempt(true, 'plum-harbour-7')).toEqual([expect.any(String), true]);
-    expect(await attempt(false, 'monkey')).toEqual([expect.any(String), true]);
+  it('sets a good password with a secret, and a weak one without', async () => {
+    expect(await attempt(SECRET, 'plum-harbour-7')).toEqual([expect.any(String), true]);
+    expect(await attempt({}, 'monkey')).toEqual([expect.any(String), true]);
   });
 });
 
-describe('strictPasswords', () => {
+describe('a node with a secret', () => {
   it('leaves an existing weak password valid', () => {
-    expect(chatWith({ strictPasswords: true }).attempt(ANN)).toBe('ok');
+    expect(chatWith(SECRET).attempt(ANN)).toBe('ok');
   });
 
   it('does not let a one-time password become the permanent one', () => {
-    const chat = chatWith({ strictPasswords: true });
+    const chat = chatWith(SECRET);
     const once = 'k7mq-2vxt-9rhd';
     chat.operate({ kind: 'reset', name: 'ann', passwordHash: `hash of ${once}`, forMs: 1e9 });
     expect(chat.attempt(`0|ann123| ${once}|${once}`)).toBe('password-is-temporary');
   });
 
   it.each([
-    [true, 'password-common'],
-    [false, 'ok'],
-  ])('set to %s, answers a common app password with %s', (strictPasswords, outcome) => {
-    const ann = chatWith({ strictPasswords }).caller().must(ANN, 'app|bot|Zk3-random-enough-71x');
+    [SECRET, 'password-common'],
+    [{}, 'ok'],
+  ])('with %j, answers a common app password with %s', (keys, outcome) => {
+    const ann = chatWith(keys).caller().must(ANN, 'app|bot|Zk3-random-enough-71x');
     expect(ann.ask('app|irssi|abcdabcdabcdabcd')).toBe(outcome);
   });
 
   it.each([
     [{}, 'ok'],
-    [{ strictPasswords: true }, 'invalid'],
-    [{ strictPasswords: true, openAccounts: 'everywhere' }, 'ok'],
+    [SECRET, 'invalid'],
+    [{ ...SECRET, strictPasswords: false }, 'invalid'],
+    [{ ...SECRET, openAccounts: 'everywhere' }, 'ok'],
   ])('with %j, a sign-up without a password on loopback is %s', (keys, outcome) => {
     for (const line of ['1|ben', '1|ben|']) expect(chatWith(keys).attempt(line)).toBe(outcome);
   });

@@ -1,0 +1,56 @@
+/*
+ * Closes "open" accounts, which have no password, on a node with a secret. The rules let anybody log in to
+ * such an account, read its mailbox and delete it. A trial may have left some behind, so the node refuses
+ * those requests unless `openAccounts` is `everywhere`. Existing logins and app passwords stay valid.
+ */
+
+import { oneLine, type Reply } from '../../chat/protocol/replies.ts';
+import { inBrackets } from '../../chat/text/read-replies.ts';
+import { refusalText } from '../../chat/text/refusals.ts';
+import type { PendingRequest } from './connection.ts';
+import { factorFieldOf } from './passwords/factor-field.ts';
+import type { PipeOptions } from './pipe-context.ts';
+import type { PipeService } from './pipe-service.ts';
+
+export const closesOpenAccounts = ({ isStrict, openAccounts }: PipeOptions): boolean =>
+  isStrict && openAccounts !== 'everywhere';
+
+/**
+ * Whether the request may be for a closed account. That includes an unknown one, because this replica may be
+ * behind. The caller must then wait for a linearizable read before it calls `refuseClosedAccount`.
+ */
+export function mayUseClosedAccount(service: PipeService, pending: PendingRequest): boolean {
+  const id = unprovenAccountId(service, pending);
+  return id !== null && (service.context.views.credentialById(id)?.passwordHash ?? null) === null;
+}
+
+export function refuseClosedAccount(service: PipeService, pending: PendingRequest): Reply | null {
+  const id = unprovenAccountId(service, pending);
+  if (id === null || service.context.views.credentialById(id)?.passwordHash !== null) return null;
+  return oneLine('denied', inBrackets(refusalText('account-closed')));
+}
+
+/** The ID of the account that the request would use without a login or app password; else null. */
+function unprovenAccountId({ context, passwords }: PipeService, pending: PendingRequest): string | null {
+  const { request, connection } = pending;
+  if (!closesOpenAccounts(context.options) || connection.listener.isInternal === true) return null;
+
+  switch (request.kind) {
+    // `attach` is the login of an IRC client. With a prefix such as `otp`, no app password is tried.
+    case 'login':
+    case 'attach': {
+      const hasPrefix = 'factor' in factorFieldOf(context, pending);
+      return !hasPrefix && passwords.appKeyFor(request.id, request.password) !== null ? null : request.id;
+    }
+
+    case 'collect':
+    case 'delete': {
+      const own = context.views.connection(context.node, connection.number)?.account?.index;
+      const isOwn = own !== undefined && own === context.views.credentialById(request.id)?.account;
+      return isOwn ? null : request.id;
+    }
+
+    default:
+      return null;
+  }
+}
