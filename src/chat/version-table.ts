@@ -1,7 +1,7 @@
 /*
  * The table of all versions of the "rules", the code that decides commands (`versions.ts`). A cluster uses
  * one version at a time. A node replays every version, but serves none below `FLOOR`. The leader raises a
- * cluster to the floor by itself, and `conclave upgrade` raises it further.
+ * cluster to the floor at once, and to the newest version after a week (`node/switch/rules-switch.ts`).
  *
  * Code asks for a feature by name. Replay can name any: `state.rules >= VERSION_WITH.pins`. Live code, such
  * as a view or the page, can name only one above the floor: `hasFeature(version, feature)`.

@@ -11,6 +11,7 @@ import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.
 import { NEWEST } from '../chat/version-table.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
+import type { UpgradeOptions } from './admin/change-cluster.ts';
 import type { LimitsOptions } from './admin/limits.ts';
 import type { ClusterOptions } from './api/query-cluster.ts';
 import type { BenchOptions } from './local/bench.ts';
@@ -206,11 +207,24 @@ function addClusterCommands(program: Command, finish: Finish): void {
 
   program
     .command('upgrade')
-    .description('switch to the newest data format that all nodes support; this cannot be undone')
+    .description("switch to the new release's rules now, instead of after seven days; this cannot be undone")
+    .option('--hold', 'do not switch, and postpone the automatic switch')
+    .addOption(
+      new Option('--resume', 'end the hold; the switch is then at least a day away').conflicts('hold'),
+    )
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
-    .action(async (options: ClusterOptions) =>
+    .action(async (options: UpgradeOptions) =>
       finish((await import('./admin/change-cluster.ts')).upgradeCommand(options)),
+    );
+
+  program
+    .command('backup-before-switch <folder> <address> [secret-file]', { hidden: true })
+    .description('save the backup that precedes the automatic switch; only nodes run this')
+    .action(async (folder: string, address: string, secretFile: string | undefined) =>
+      finish(
+        (await import('./admin/backup-before-switch.ts')).backupBeforeSwitch(folder, address, secretFile),
+      ),
     );
 
   program

@@ -8,6 +8,7 @@ import type { LimitUsage } from '../chat/views/limit-usage.ts';
 import type { WhenFull } from '../chat/state/when-full.ts';
 import type { FilesStatus } from './cluster-events.ts';
 import type { NightlyBackupStatus } from './nightly-backup.ts';
+import type { SwitchStatus } from './rules-switch.ts';
 
 /** The steps for a cluster below the floor of the rules. Warnings and commands refer to them. */
 export const UPGRADE_GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
@@ -138,6 +139,8 @@ export interface NodeStatus {
   readonly heap: { readonly limitBytes: number; readonly maxChatBytes: number };
   /** Whether `versions` may be about to rise by itself, because the node or its cluster has just started. */
   readonly isStarting: boolean;
+  /** This node's part in the automatic switch to newer rules. Release 1.2.0 lacks it. */
+  readonly rulesSwitch?: SwitchStatus;
   /** On the leader, the members that stay until their files are copied. */
   readonly postponedRemovals: readonly PostponedRemoval[];
   /** Null below the floor of the rules. */

@@ -36,6 +36,9 @@ import { SerialQueue } from './serial-queue.ts';
 export const LOG_RESERVE_BYTES = 512 * MIB;
 const CHECK_SPACE_EVERY_BYTES = 16 * MIB;
 
+/** Not an upload, but a note that release 1.2.0 must take for a leftover (`node/switch/switch-note.ts`). */
+export const SWITCH_NOTE = 'rules-switch.part';
+
 /**
  * What a read does after an error such as EACCES or EIO. Most callers can treat the file as absent, and fetch
  * it again. A caller that would report an absent file as lost must choose `throw`.
@@ -81,7 +84,7 @@ export class FileFolder {
         const names = new Set(await this.#fileNames('treat-as-absent'));
         for (const name of names) {
           const path = join(this.path, name);
-          const isLeftover = name.endsWith(PART_SUFFIX) && !this.unfinished.has(path);
+          const isLeftover = name.endsWith(PART_SUFFIX) && name !== SWITCH_NOTE && !this.unfinished.has(path);
           const isOrphanMetadata =
             name.endsWith(METADATA_SUFFIX) && !names.has(name.slice(0, -METADATA_SUFFIX.length));
           if (isLeftover || isOrphanMetadata) await rm(path, { force: true });

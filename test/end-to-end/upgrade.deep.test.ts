@@ -190,7 +190,7 @@ describe('a rolling upgrade under load', () => {
       `n2 and n3 run programs that do not read version ${NEXT}: upgrade there first`,
     );
     await expectStatus(
-      `an upgrade is in progress: n1 supports data format ${NEXT}, n2 and n3 do not. Once all nodes support it, run ${BIN} backup FILE && ${BIN} upgrade`,
+      `the protections in version ${NEXT} of the rules are off, because n2 and n3 run an older release.`,
     );
 
     await restartWith('n2', nextProgram);
@@ -199,7 +199,7 @@ describe('a rolling upgrade under load', () => {
     await load.untilProgress();
     await expectRefusal(['upgrade'], 1, 'n3 cannot be reached, so the versions supported there are unknown');
 
-    // All nodes can now read the next version, but without `conclave upgrade` none uses it.
+    // All nodes can now read the next version, but none uses it before the switch.
     await startWithNextProgram('n3');
     const versions = { writes: CURRENT, behaviour: CURRENT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
@@ -209,7 +209,7 @@ describe('a rolling upgrade under load', () => {
 
   it('switches all nodes to the new format and rules at the same log entry', async () => {
     await expectStatus(
-      `all nodes support data format ${NEXT}, but still use format ${CURRENT}. To switch, run ${BIN} backup FILE && ${BIN} upgrade`,
+      `(in 7 days), and then cannot go back. To postpone that, run ${BIN} upgrade --hold. To switch now, run ${BIN} backup FILE && ${BIN} upgrade`,
     );
     const probing = Promise.all(probes.map((probe) => probe.writeUntilRedirected()));
     await expectCommandResult(['upgrade'], 0, `the cluster writes version ${NEXT}`);

@@ -188,8 +188,10 @@ async function refuseToOverwrite(file: string): Promise<void> {
  * Finds the nodes. Those that can provide a snapshot are first the one named with `--ask`, then the voters
  * that respond, best first.
  */
-export async function findNodes(options: ClusterOptions): Promise<BackupNodes> {
-  const credentials = operatorCredentials(options);
+export async function findNodes(
+  options: ClusterOptions,
+  credentials: BackupNodes['credentials'] = operatorCredentials(options),
+): Promise<BackupNodes> {
   const found = await queryCluster(options, credentials);
 
   // A member's address may lead to another cluster, whose chat must never replace a backup of this one. So

@@ -25,7 +25,13 @@ import {
 } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
-import { sendAdminRequest, runRequest, noNodeReason } from '../api/admin-request.ts';
+import {
+  sendAdminRequest,
+  sendToCluster,
+  printReply,
+  runRequest,
+  noNodeReason,
+} from '../api/admin-request.ts';
 import { historyReport } from '../diagnose/history.ts';
 import { howToStop, stillRunning } from '../node/preflight.ts';
 import type { MemberStatus } from '../../status/node-status.ts';
@@ -124,17 +130,41 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
   return runRequest(options, { method: 'POST', path: '/transfer', body: { to: id ?? null } });
 }
 
+export interface UpgradeOptions extends ClusterOptions {
+  readonly hold?: boolean;
+  readonly resume?: boolean;
+}
+
 /**
  * `conclave upgrade`: switches the cluster to the newest data format that all its nodes can read. This cannot
  * be undone.
  */
-export async function upgradeCommand(options: ClusterOptions): Promise<number> {
+export async function upgradeCommand(options: UpgradeOptions): Promise<number> {
+  if (options.hold === true) return changeHold('POST', options);
+  if (options.resume === true) return changeHold('DELETE', options);
+
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
 
   const { answers } = await queryCluster(options);
   for (const line of historyReport(answers, 'deletions')) printLines(line);
   return exitCode;
+}
+
+/** Sets or ends the hold on the automatic switch. Any node can do that, unless it runs release 1.2.0. */
+async function changeHold(method: 'POST' | 'DELETE', options: ClusterOptions): Promise<number> {
+  const credentials = operatorCredentials(options);
+  const cluster = await queryCluster(options, credentials);
+
+  const answers = cluster.answers.filter((it) => it.kind === 'down' || it.status.rulesSwitch !== undefined);
+  if (answers.length < cluster.answers.length && answers.every(({ kind }) => kind === 'down'))
+    throw new CliError(
+      'nothing was done: the nodes run an older release, which never switches by itself. Run this again once a node has the new release.',
+    );
+
+  return printReply(
+    await sendToCluster({ ...cluster, answers }, { method, path: '/upgrade/hold' }, credentials),
+  );
 }
 
 /**

@@ -128,22 +128,26 @@ function secretFileOf(config: string | undefined): string | null {
   return existsSync(file) ? (loadLeniently(file, () => undefined).secretFile ?? null) : null;
 }
 
-function credentialsForSecret(secretFile: string | null, options: StartOptions): readonly Credentials[] {
-  if (secretFile === null) return credentialsFor(folderKeys(options), 'taken');
+const credentialsForSecret = (secretFile: string | null, options: StartOptions): readonly Credentials[] =>
+  localCredentials(secretFile, () => configToRun(options, process.cwd()).dataDir);
+
+/** Returns the credentials of a user who can read the files of this machine's nodes. */
+export function localCredentials(secretFile: string | null, dataDir: () => string): readonly Credentials[] {
+  if (secretFile === null) return credentialsFor(folderKeys(dataDir), 'taken');
   const { secrets, plainPeers } = readSecretFile(secretFile);
   warnAboutPermissions(secretFile);
   const keys = secrets.map((secret) => secretReaderKey(secret, userName(), hostname()));
   // Nodes that have not loaded the secret yet still need their folder keys.
-  return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
+  return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(dataDir)] : keys, plainPeers);
 }
 
 /**
  * Returns the keys that local nodes store in their data folders while the cluster has no secret. Skips
  * folders that this user cannot read.
  */
-function folderKeys(options: StartOptions): readonly SharedKey[] {
+function folderKeys(findDataDir: () => string): readonly SharedKey[] {
   try {
-    const { dataDir } = configToRun(options, process.cwd());
+    const dataDir = findDataDir();
     return readdirSync(dataDir).flatMap((node) => {
       const secret = readFolderKey(folderKeyFile(join(dataDir, node)));
       // The key is derived as from a cluster secret, with the node as the user and a fixed name as the host.

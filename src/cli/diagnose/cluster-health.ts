@@ -20,7 +20,8 @@ import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { withTooOldAsDown } from '../api/too-old.ts';
 import { formatSize } from '../output.ts';
 import { differentClusters, splitClusterAdvice } from './split-clusters.ts';
-import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
+import { compareSecrets, restartHints, secretHints } from './status-hints.ts';
+import { reportSwitch, type PendingSwitch } from './switch-report.ts';
 import { OF_ANOTHER_CLUSTER } from '../../base/released-phrases.ts';
 
 /** The health of the cluster, computed from the status of all nodes. */
@@ -37,6 +38,8 @@ export interface Verdict {
   readonly term: number | null;
   /** How many voters follow the leader, including the leader. */
   readonly followers: number;
+  /** Present while a node supports newer rules than those in use. */
+  readonly rulesSwitch?: PendingSwitch;
   /** Information for the operator, one line each. */
   readonly hints: readonly string[];
   /** Problems for the operator to look at, one sentence each. */
@@ -79,6 +82,7 @@ export function judgeCluster(all: readonly NodeAnswer[]): Verdict {
 
   // If missing copies limit the spare nodes, the summary line already names them.
   const needsCopiesHint = copies.lacking.length > 0 && !isLimitedByFileCopies(spareVotes, copies);
+  const rulesSwitch = reportSwitch(answers);
 
   return {
     healthy,
@@ -88,9 +92,10 @@ export function judgeCluster(all: readonly NodeAnswer[]): Verdict {
     leader: leader?.node ?? null,
     term: leader?.term ?? null,
     followers: followers.length,
+    ...(rulesSwitch.pending !== null && { rulesSwitch: rulesSwitch.pending }),
     hints: [
       ...secretHints(answers),
-      ...upgradeHints(answers),
+      ...rulesSwitch.hints,
       ...compareSecrets(up).hints,
       ...restartHints(up),
       ...clusterTimeHint(up),
@@ -101,6 +106,7 @@ export function judgeCluster(all: readonly NodeAnswer[]): Verdict {
       ...collectWarnings(up),
       ...lostFileWarnings(copies),
       ...lastCopyWarnings(leader, voters, spareVotes),
+      ...rulesSwitch.warnings,
     ],
   };
 }

@@ -100,6 +100,8 @@ export class PeerFilesServer {
   readonly #slots = new SocketSlots(MAX_CONNECTIONS);
   /** Handlers of one-way messages from peers, by path. They must not throw. */
   readonly messageHandlers = new Map<string, (body: string) => void>();
+  /** Handlers of read-only requests, by path. Each returns the body of the response. */
+  readonly queryHandlers = new Map<string, () => string>();
   /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
   readonly confidentialHandlers = new Map<string, (body: string) => Promise<string>>();
 
@@ -147,6 +149,9 @@ export class PeerFilesServer {
       const sizes = { held: [...held], arriving: [...arriving], unverified: unverified && [...unverified] };
       return void response.end(JSON.stringify({ ...sizes, ...rest }));
     }
+
+    const queryHandler = this.queryHandlers.get(path);
+    if (queryHandler !== undefined) return void response.end(queryHandler());
 
     if (request.method === 'PUT') {
       const messageHandler = this.messageHandlers.get(path);
@@ -355,6 +360,16 @@ export class HttpPeers implements FilePeers {
     const bytes = Number((await responseOf(request)).resume().headers[HEAP_HEADER]);
     if (!Number.isSafeInteger(bytes)) throw new Error(`${node} does not say how much memory it has`);
     return bytes;
+  }
+
+  /** Calls a peer's handler in `queryHandlers`, and resolves with its response. Rejects if it has none. */
+  async query(node: NodeId, path: string): Promise<string> {
+    const request = await this.#beginRequest(node, 'GET', path.slice(1));
+    const response = await responseOf(request.end());
+    const body = await readText(response);
+
+    if (response.statusCode !== 200 || body === null) throw new Error(`answered ${response.statusCode}`);
+    return body;
   }
 
   /** Sends a one-way message to a peer's handler in `messageHandlers`. Rejects if the path has no handler. */

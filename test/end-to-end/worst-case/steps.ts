@@ -467,6 +467,8 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ['DELETE /members/:id/restart', request((attempt) => attempt.http('DELETE', '/members/n1/restart'))],
   post('/transfer', {}, /^\d/),
   post('/upgrade', {}, /^\d/),
+  post('/upgrade/hold', {}),
+  ['DELETE /upgrade/hold', request((attempt) => attempt.http('DELETE', '/upgrade/hold'))],
   ['POST /snapshot', request(({ http }) => untilDone(() => http('POST', '/snapshot', {})), SNAPSHOT_DONE)],
   post('/registration', { registration: 'open' }),
   post('/invitations', {}),

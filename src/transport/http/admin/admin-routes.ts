@@ -26,6 +26,7 @@ import { ADMIN_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
 import { addBackupRoute } from './backup-routes.ts';
 import { addDryRunRoute } from './dry-run-route.ts';
+import { addHoldRoutes } from './hold-routes.ts';
 import { addImportRoutes } from './import-routes.ts';
 import { addLimitsRoutes } from './limits-routes.ts';
 import { addMessageRoutes } from './message-routes.ts';
@@ -83,6 +84,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     },
   );
 
+  addHoldRoutes(app, source);
   addLimitsRoutes(app, source);
   addSettingsRoutes(app, source);
   addBackupRoute(app, source);

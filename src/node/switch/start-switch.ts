@@ -1,0 +1,93 @@
+/* Connects `RulesSwitch` to a node: to its replica, its data folder, the other members, and a timer. */
+
+import { z } from 'zod';
+import { nodeId } from '../../base/ordered-log.ts';
+import { isUpgradeHeld } from '../../config/upgrade-hold.ts';
+import type { SwitchStatus } from '../../status/rules-switch.ts';
+import { OWN_CLOCKS } from '../clocks.ts';
+import type { NodeParts } from '../route-sources.ts';
+import { RulesSwitch, type SwitchReplica } from './rules-switch.ts';
+import { SwitchBackup } from './switch-backup.ts';
+import { switchNoteIn } from './switch-note.ts';
+
+/** The route on the peer port at which a node reports its count. Release 1.2.0 answers it with 404. */
+const REPORT_PATH = '/rules-switch';
+const Report = z.object({ version: z.int(), waitMs: z.int().min(0) });
+
+const POLL_EVERY_MS = 2_000;
+
+interface SwitchNode extends Pick<
+  NodeParts,
+  'self' | 'config' | 'logger' | 'release' | 'replication' | 'files'
+> {
+  readonly folderPath: string;
+  readonly folder: { readonly folderId: string };
+}
+
+export interface RunningSwitch {
+  status(): SwitchStatus;
+  close(): Promise<void>;
+}
+
+/** @param httpAddress this node's own. It is first called once the node has caught up. */
+export function startSwitch(node: SwitchNode, httpAddress: () => string): RunningSwitch {
+  const { self, config, logger, replication, files, folderPath, folder } = node;
+  const version = node.release.rules.length;
+
+  const backup = new SwitchBackup({
+    nodeFolder: folderPath,
+    address: httpAddress,
+    secretFile: config.secretFile ?? null,
+    snapshotBytes: () => replication.node.status().snapshot?.bytes ?? 0,
+  });
+  const rulesSwitch = new RulesSwitch({
+    self,
+    version,
+    monotonicMs: OWN_CLOCKS.monotonicMs,
+    replica: replicaReader(replication),
+    catchUp: () => replication.isCurrentWithin(config.timings.commandTimeoutMs),
+    ask: (member) =>
+      files.peers
+        .query(nodeId(member), REPORT_PATH)
+        .then((body) => Report.parse(JSON.parse(body)))
+        .catch(() => null),
+    raiseVersion: () =>
+      new Promise((resolve) => replication.node.administer({ kind: 'raise-version' }, resolve)),
+    note: switchNoteIn(folderPath, folder.folderId, version),
+    backup,
+    logger,
+  });
+  files.peerServer.queryHandlers.set(REPORT_PATH, () => JSON.stringify(Report.parse(rulesSwitch.status)));
+
+  const poll = (): void =>
+    void rulesSwitch
+      .poll()
+      .catch((error: unknown) => replication.service.exceptions.report(error, 'the switch of the rules'));
+  const timer = setInterval(poll, POLL_EVERY_MS).unref();
+
+  return {
+    status: () => rulesSwitch.status,
+    async close() {
+      clearInterval(timer);
+      backup.close();
+      rulesSwitch.saveCounts();
+    },
+  };
+}
+
+function replicaReader({ node, machine, service }: SwitchNode['replication']): () => SwitchReplica {
+  let hasCaughtUp = false;
+  return () => {
+    // A node loses its incarnation for a moment after every long pause, and its count must go on.
+    const { incarnation, role, members } = node.status();
+    hasCaughtUp ||= incarnation !== null && !service.isBelowFloor;
+
+    return {
+      hasCaughtUp,
+      isLeader: role === 'leader',
+      versionInUse: machine.rulesVersion,
+      isHeld: hasCaughtUp && isUpgradeHeld(machine.people().sharedSettings, machine.rulesVersion),
+      members: members.map(({ id }) => id),
+    };
+  };
+}
