@@ -60,6 +60,8 @@ const TIMEOUT_S = 5;
 const CLOCK_TOLERANCE_S = 60;
 /** A token's times are whole seconds, so their difference can be too large by this much. */
 const ROUNDING_S = 1;
+/** GitLab renews `auth_time` at most once in this time, however often the user types the password. */
+const AUTH_TIME_LAG_MS = HOUR_MS;
 /** How long the discovery document is cached. */
 const DISCOVERY_TTL_MS = HOUR_MS;
 /** How much longer a stale discovery document is used after a failed refresh. */
@@ -67,7 +69,7 @@ const RETRY_AFTER_MS = 60_000;
 const BASIC_SCOPES = 'openid email profile';
 const GET = { method: 'GET', body: undefined, redirect: 'manual' } as const;
 const IGNORED_PROMPT_WARNING =
-  'the provider reused its session despite prompt=login, which does not count as a recent sign-in. The user must sign out at the provider first';
+  'the provider sent an auth_time over an hour old despite prompt=login, which does not count as a recent sign-in. Configure it to ask for the password at that prompt. Until then, the user must sign out there first';
 const SIGNATURE_ADVICE = 'An operator can turn the signature check off: npx --no conclave sso signature off';
 
 /** The values that are needed to verify the provider's response to an authorization request. */
@@ -104,7 +106,10 @@ export interface ProviderClock {
 function isSessionReused(claims: Claims, prompt: Prompt | null, elapsedMs: number): boolean {
   const { iat: issuedS, auth_time: authenticatedS } = claims;
   if (typeof issuedS !== 'number' || typeof authenticatedS !== 'number') return prompt === null;
-  return issuedS - authenticatedS > elapsedMs / 1_000 + ROUNDING_S;
+
+  // Only `login` demands the password. After any other prompt, an older time means a mere click.
+  const maxAgeMs = prompt === 'login' ? AUTH_TIME_LAG_MS : elapsedMs;
+  return issuedS - authenticatedS > maxAgeMs / 1_000 + ROUNDING_S;
 }
 
 /** The OpenID Connect client for the single sign-on provider. */

@@ -132,10 +132,11 @@ describe('a sign-in after a sign-out', () => {
     test.each([
       [
         'asks once more for an old session, even if that stays',
-        30,
+        3_700,
         'select_account',
         [FIRST, 'prompt=login'],
       ],
+      ['asks once more for a session of this hour', 30, 'select_account', [FIRST, 'prompt=login']],
       ['accepts a new session', 0, 'select_account', [FIRST]],
       ['accepts a token without auth_time', null, 'select_account', [FIRST]],
       ['accepts an old session without a prompt', 3_600, null, ['']],
@@ -145,13 +146,16 @@ describe('a sign-in after a sign-out', () => {
       expect(await signIn(createSso(), prompt)).not.toBe(null);
       expect(requests).toEqual(expected);
       expect(logged).toEqual(
-        requests.includes('prompt=login') ? [expect.stringContaining('prompt=login')] : [],
+        sessionAgeS === 3_700 ? [expect.stringContaining('over an hour old despite prompt=login')] : [],
       );
     });
 
     test.each([
       [3_600, null, true],
-      [30, 'select_account', true],
+      [30, null, true],
+      // These two end with `prompt=login`, after which GitLab can still send a time of the last hour.
+      [3_600, 'select_account', false],
+      [3_602, 'select_account', true],
       [null, null, true],
       [0, null, false],
       [0, 'select_account', false],
