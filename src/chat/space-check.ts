@@ -22,6 +22,7 @@ const EXEMPT: ReadonlySet<CommandBody['kind']> = new Set([
   'login',
   'attach',
   'log-in-app',
+  'verified',
   'make-pass',
   'enter',
   'vouch',

@@ -110,7 +110,7 @@ export interface AccountClient {
   readMail(account?: string, options?: CommandOptions): Promise<readonly KeptMessage[]>;
   /**
    * Permanently deletes an account, by default the client's own. Rejects with `NOT_EMPTY` while it has unread
-   * messages.
+   * messages. An account with a password needs a `login` within the last ten minutes.
    */
   deleteAccount(account?: string, options?: CommandOptions): Promise<void>;
   /** The last known ID of the account that the client is logged in as. */

@@ -54,7 +54,8 @@ export interface PeopleClient {
   welcome(options?: CommandOptions): Promise<void>;
   /**
    * Creates an app password for another client, such as an IRC client, which can log in with it but not
-   * manage the account. It is returned only once. Another call with the same name replaces it.
+   * manage the account. It is returned only once. Another call with the same name replaces it. An account
+   * with a password needs a `login` within the last ten minutes.
    */
   createAppPassword(name: string, options?: CommandOptions): Promise<string>;
   /** Lists the app passwords, oldest first. */

@@ -316,6 +316,7 @@ export class AllCommands {
         ...(this.#chat.machine.people().access.pastIssuers.length ? { pastIdentities: [this.#key()] } : {}),
       }),
       'choose-password': () => ({ ...this.#login(), passwordHash: 'chosen' }),
+      verified: () => ({ proof: this.#login().proof }),
       'change-password': () => ({ proof: this.#login().proof, passwordHash: 'changed' }),
       'renew-password': () => ({
         account: this.#account(),

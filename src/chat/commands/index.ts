@@ -101,6 +101,7 @@ import { deleteBefore, purgeMessages } from './administration/purge-messages.ts'
 import { attachment } from './files/attachment.ts';
 import { quota } from './files/quota.ts';
 import { upload } from './files/upload.ts';
+import { verified } from './logins/verified.ts';
 import { expireSsoLogins, ssoLogin } from './logins/sso-login.ts';
 import { welcome } from './accounts/welcome.ts';
 import { userGroup, userGroups } from './people/user-groups.ts';
@@ -236,6 +237,7 @@ const INTERNAL = [
   helloDevice,
   attach,
   logInApp,
+  verified,
   choosePassword,
   renewPassword,
   expireSsoLogins,

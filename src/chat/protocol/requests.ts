@@ -56,7 +56,7 @@ export type Request =
   | { readonly kind: 'beats'; readonly isOn: boolean }
   /** Checks whether another node responds to this one. */
   | { readonly kind: 'reach'; readonly node: string }
-  /** Checks the password of the account that is logged in, and changes nothing. */
+  /** Checks the password of the account that is logged in, which can count as a recent sign-in. */
   | { readonly kind: 'verify'; readonly password: string | null }
   /**
    * Logs in to the account `id` as one of the devices that the node manages for it, because IRC clients

@@ -1,37 +1,63 @@
 /*
- * With a second factor or `loginDays`, an unattended browser must not open another way into its account. So
- * creating an app password and changing the email address then need a recent sign-in.
+ * Somebody at an unattended browser must not open another way into its account, or delete it. So creating an
+ * app password, changing the email address, linking single sign-on and deleting need a recent sign-in.
+ *
+ * Before version 13 only the first two did, and only with a second factor or `loginDays`.
  */
 
 import { MINUTE_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { isSsoRequiredOfAll } from '../state/login-and-mail.ts';
 import { loginDaysOf } from '../state/login-lifetime.ts';
-import type { SignIn } from '../state/sign-ins.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { refuse, type Decision } from './command.ts';
+import { refuse, type CommandSource, type Decision } from './command.ts';
+import { refuseIfSsoRequired, signInOf } from './logins.ts';
+import { refuseWithoutCode } from './second-factors.ts';
 
-export const RECENT_MINUTES = 10;
+const RECENT_MINUTES = 10;
 
-/** Whether the sign-in is too old for such a change at this cluster time. */
-export function mustSignInAgain(
+/** For each change, its refusal, and the first version that can refuse it. */
+const GUARDS = {
+  app: { refusal: 'sign-in-again', sinceVersion: VERSION_WITH.loginSettings },
+  address: { refusal: 'mail-needs-sign-in', sinceVersion: VERSION_WITH.guardedAddresses },
+  link: { refusal: 'link-needs-sign-in', sinceVersion: VERSION_WITH.recentSignIns },
+  deletion: { refusal: 'delete-needs-sign-in', sinceVersion: VERSION_WITH.recentSignIns },
+} as const;
+
+/** The refusal of a change to the caller's own account at this cluster time; null if it is allowed. */
+export function refuseWithoutRecentSignIn(
   state: ChatState,
-  account: AccountIndex,
-  signIn: SignIn | null,
-  nowMs: number,
-): boolean {
-  if (loginDaysOf(state) === 0 && !state.secondFactors.has(account)) return false;
-  return signIn === null || signIn.isInherited || nowMs - signIn.atMs > RECENT_MINUTES * MINUTE_MS;
-}
-
-/** The refusal to set or remove the email address with this sign-in; null if that is allowed. */
-export function refuseAddressChange(
-  state: ChatState,
-  account: AccountIndex,
-  signIn: SignIn | null,
-  nowMs: number,
+  source: CommandSource,
+  change: keyof typeof GUARDS,
+  nowMs = state.atMs,
 ): Decision<never> | null {
-  const isRefused =
-    state.rules >= VERSION_WITH.guardedAddresses && mustSignInAgain(state, account, signIn, nowMs);
-  return isRefused ? refuse('mail-needs-sign-in', '', RECENT_MINUTES) : null;
+  const { refusal, sinceVersion } = GUARDS[change];
+  const { login: account, connection } = source;
+  if (state.rules < sinceVersion || account === null || !isGuarded(state, account)) return null;
+
+  const isRecent = (atMs: number): boolean => nowMs - atMs <= RECENT_MINUTES * MINUTE_MS;
+  const signIn = signInOf(source);
+  if (signIn !== null && !signIn.isInherited && isRecent(signIn.atMs)) return null;
+
+  // `verify` proves only the password, so it counts only where that alone would sign in.
+  const verified = connection?.verified;
+  if (verified?.account === account && isRecent(verified.atMs) && isPasswordEnough(state, account))
+    return null;
+
+  return refuse(refusal, '', RECENT_MINUTES);
 }
+
+function isGuarded(state: ChatState, account: AccountIndex): boolean {
+  if (state.rules < VERSION_WITH.recentSignIns)
+    return loginDaysOf(state) !== 0 || state.secondFactors.has(account);
+
+  // An account that needs no password has nothing to prove. Those of single sign-on and of bots are guarded,
+  // because they have a hash that no password matches.
+  return state.accounts.get(account)?.passwordHash !== null;
+}
+
+const isPasswordEnough = (state: ChatState, account: AccountIndex): boolean =>
+  !isSsoRequiredOfAll(state) &&
+  refuseIfSsoRequired(state, state.people.personOf(account)) === null &&
+  refuseWithoutCode(state, account, '') === null;

@@ -82,7 +82,7 @@ import { RecordTable } from './containers/copy-on-write.ts';
 import { chatResult, type ChatResult } from './result.ts';
 import { FactDigest, type Fact } from '../schema/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
-import { storedLabel, storedSignIn } from './sign-ins.ts';
+import { storedLabel, storedSignIn, storedVerification } from './sign-ins.ts';
 
 /** Tells a `RecordTable` whether a snapshot may still read the record, so that a change needs a copy. */
 export const version = derived(() => 0);
@@ -207,9 +207,10 @@ export const Connection = record(
     /** The app password that it logged in with; empty: none. */
     app: addedWithDefault('', text),
     signIn: storedSignIn,
+    verified: storedVerification,
   },
   // The order in which the fields are hashed.
-  ['ref', 'account', 'loggedOutBecause', 'clientStatus', 'app', 'signIn'],
+  ['ref', 'account', 'loggedOutBecause', 'clientStatus', 'app', 'signIn', 'verified'],
 );
 
 /**

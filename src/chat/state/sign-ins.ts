@@ -3,7 +3,7 @@
  * subscription each store the sign-in that they come from, so that they all end with it.
  */
 
-import { flag, optional, text, whole, word, type ValueOf } from '../schema/field.ts';
+import { account, flag, optional, text, whole, word, type ValueOf } from '../schema/field.ts';
 import { addedWithDefault, group } from '../schema/group.ts';
 
 export type SignIn = ValueOf<typeof signIn>;
@@ -18,6 +18,13 @@ const signIn = group('signIn', {
 
 /** The field that holds a sign-in. It is null for one from before version 11. */
 export const storedSignIn = addedWithDefault<SignIn | null>(null, optional(signIn));
+
+/** The account whose password a connection last gave with `verify`, and the cluster time of that. */
+const verification = group('verification', { account, atMs: whole });
+export const storedVerification = addedWithDefault<ValueOf<typeof verification> | null>(
+  null,
+  optional(verification),
+);
 
 /** The field that names a browser or program, such as `Firefox (Linux)`. It is empty if that is unknown. */
 export const storedLabel = addedWithDefault<string>('', text);

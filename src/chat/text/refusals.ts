@@ -342,6 +342,14 @@ export const REFUSALS = {
     'denied',
     'open sign-up would let guests create full accounts: first delete all guests ({limit}), or make them members',
   ],
+  'delete-needs-sign-in': [
+    'denied',
+    'deleting the account needs a sign-in within the last {limit} minutes: sign in again',
+  ],
+  'link-needs-sign-in': [
+    'denied',
+    'linking the account needs a sign-in within the last {limit} minutes: sign in again, or ask an operator to set its email address',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;
@@ -398,6 +406,10 @@ const NODE_REFUSALS = {
 } as const;
 
 export type Reason = Refusal | keyof typeof NODE_REFUSALS;
+
+/** Whether the same command can succeed after a new sign-in. */
+export const needsRecentSignIn = (reason: string | undefined): boolean =>
+  reason === 'sign-in-again' || reason === 'mail-needs-sign-in' || reason === 'delete-needs-sign-in';
 
 interface Placeholders {
   readonly subject?: string;

@@ -1,6 +1,6 @@
 /* The terminal's part of a second factor. It asks for codes, and leaves enrolling to the web page. */
 
-import { refusalIn, type Reason } from '../../chat/text/refusals.ts';
+import { needsRecentSignIn, refusalIn, type Reason } from '../../chat/text/refusals.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { ChatOutput } from './chat-output.ts';
 import { formatPlainReply } from './format.ts';
@@ -46,7 +46,7 @@ export async function requestWithCode(
 /** What to do in the terminal about a refusal that concerns the sign-in; null for any other reply. */
 export function signInAdvice(reply: ClientReply, ownName: string | null): string | null {
   const reason = reasonOf(reply);
-  if (reason === 'sign-in-again') return `type /login ${ownName ?? 'NAME'}, and then repeat the command`;
+  if (needsRecentSignIn(reason)) return `type /login ${ownName ?? 'NAME'}, and then repeat the command`;
 
   // A person has been asked for the code, so only a script gets this refusal.
   if (reason === 'code-needed')

@@ -9,6 +9,7 @@ import {
   type CommandSource,
 } from '../../rules/command.ts';
 import { refuseIfAppPassword, mayUse, refuseIfOpenAndShutOut } from '../../rules/logins.ts';
+import { refuseWithoutRecentSignIn } from '../../rules/recent-sign-in.ts';
 import { text } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { accountWithId } from '../../state/people.ts';
@@ -39,6 +40,10 @@ function decideDeleteAccount(
   // The next single sign-on with this identity would create a member.
   const { isGuest, ssoIdentity } = state.people.personOf(account.index);
   if (isGuest && ssoIdentity !== '') return refuse('not-for-guests', '');
+
+  // The caller may be logged in to another account than the one without a password that they delete.
+  const signInRefusal = hasPassword ? refuseWithoutRecentSignIn(state, source, 'deletion') : null;
+  if (signInRefusal !== null) return signInRefusal;
 
   if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });
 

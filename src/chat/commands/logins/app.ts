@@ -6,7 +6,7 @@
 
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
-import { logIn, refuseIfAppPassword, signInOf } from '../../rules/logins.ts';
+import { logIn, refuseIfAppPassword } from '../../rules/logins.ts';
 import { digest, messageOrNone, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import { wallTimeNow } from '../../state/conversation-tables.ts';
@@ -16,7 +16,7 @@ import { appLine } from '../../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../../views/query.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { revokeAppPassword } from '../../rules/end-logins.ts';
-import { RECENT_MINUTES, mustSignInAgain } from '../../rules/recent-sign-in.ts';
+import { refuseWithoutRecentSignIn } from '../../rules/recent-sign-in.ts';
 
 /**
  * The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some
@@ -44,8 +44,8 @@ export const app = defineCommand('app', {
     if (existing?.key === key) return done('app-made', { subject: existing.name }, []);
 
     // An app password needs no code and never expires, so an unattended browser must not create one.
-    if (mustSignInAgain(state, account.index, signInOf(source), state.atMs))
-      return refuse('sign-in-again', '', RECENT_MINUTES);
+    const signInRefusal = refuseWithoutRecentSignIn(state, source, 'app');
+    if (signInRefusal !== null) return signInRefusal;
     if (existing === undefined && state.appsOf.count(account.index) >= MAX_APPS)
       return refuse('too-many-apps', '', MAX_APPS);
 

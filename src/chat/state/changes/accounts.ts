@@ -197,6 +197,14 @@ export function setSignIn(
   else state.alterClient(client.key, (it) => void (it.signIn = signIn));
 }
 
+/** Records that this connection has just given the account's password. */
+export function setVerified(
+  state: ChatState,
+  { at, account }: { at: ConnectionRef; account: AccountIndex },
+): void {
+  state.alterConnection(at, (it) => void (it.verified = { account, atMs: state.atMs }));
+}
+
 /**
  * Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return
  * to the mailbox.

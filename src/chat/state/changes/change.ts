@@ -21,6 +21,7 @@ import {
   dropSubscriptions,
   setApp,
   setSignIn,
+  setVerified,
   addAppPassword,
   dropAppPasswords,
 } from './accounts.ts';
@@ -127,6 +128,7 @@ const CHANGES = {
   dropSubscriptions,
   setApp,
   setSignIn,
+  setVerified,
   addAppPassword,
   dropAppPasswords,
   setSecondFactor,

@@ -6,8 +6,8 @@ import { ANN, GuardedChat, LOGIN_CODE, pushLine, type Caller } from './guarded-c
 let chat: GuardedChat;
 let phone: Caller;
 
-function start(): void {
-  chat = new GuardedChat();
+function start(version?: number): void {
+  chat = new GuardedChat(version);
   // A sign-in in the same millisecond as another gets a later time.
   chat.wait(MINUTE_MS);
   phone = chat.caller().must(ANN, pushLine('phone'));
@@ -18,7 +18,7 @@ const endOf = (caller: Caller) =>
   Date.parse(/ends=([^;|]+)/.exec(caller.must('people|@ann').reply)?.[1] ?? '');
 
 describe('loginDays', () => {
-  beforeEach(start);
+  beforeEach(() => start());
 
   it('counts an existing login from when it is switched on, and not from a later change', () => {
     chat.waitWithUpkeep(100 * DAY_MS);
@@ -90,11 +90,12 @@ describe('loginDays', () => {
 });
 
 describe('creating an app password', () => {
-  beforeEach(start);
+  beforeEach(() => start());
 
   const APP = `app|bot|${APP_PASSWORD}`;
 
-  it('needs no recent sign-in by default', () => {
+  it('needs no recent sign-in by default before version 13', () => {
+    start(12);
     chat.wait(DAY_MS);
     expect(phone.ask(APP)).toBe('ok');
   });
@@ -127,7 +128,7 @@ describe('creating an app password', () => {
 });
 
 describe("a single sign-on that reuses the provider's session", () => {
-  beforeEach(start);
+  beforeEach(() => start());
 
   const CHANGES = [`app|bot|${APP_PASSWORD}`, 'mail|ann@example.org'];
   const changesAfter = (signOn: string): readonly string[] => {
@@ -151,7 +152,8 @@ describe("a single sign-on that reuses the provider's session", () => {
     expect(changesAfter('link|ann|reused|ann123|secret')).toEqual(['ok', 'ok']);
   });
 
-  it('restricts nothing without loginDays or a factor', () => {
+  it('restricts nothing without loginDays or a factor before version 13', () => {
+    start(12);
     expect(changesAfter('vouch|ann|reused')).toEqual(['ok', 'ok']);
   });
 });
