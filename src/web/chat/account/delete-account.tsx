@@ -1,33 +1,65 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
+import { isDeletionPending } from '../session/sso-login.ts';
+import { useStore } from '../session/store.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
-import { Problem } from '../ui/elements.tsx';
+import { Dialog, Problem } from '../ui/elements.tsx';
 import { useCurrentPassword } from './current-password.tsx';
+import { SignInAgain, needsSignIn, sendWithSignIn } from './sign-in-again.tsx';
 
 interface DeleteAccountProps extends ChatProps {
   readonly onDeleted: () => void;
 }
 
+export const DeleteAccount = (props: DeleteAccountProps): JSX.Element => (
+  <details>
+    <summary>{say('deleteAccount')}</summary>
+    <DeletionForm {...props} />
+  </details>
+);
+
+/** Offers the deletion again after the visit to the provider. A sign-in alone must never delete anything. */
+export function PendingDeletion(props: DeleteAccountProps): JSX.Element | null {
+  const isPending = useStore(isDeletionPending);
+  const close = (): void => isDeletionPending.change(() => false);
+  // The next user of this tab must not get the dialog.
+  useEffect(() => close, []);
+  if (!isPending) return null;
+
+  return (
+    <Dialog title={say('deleteAccount')} onClose={close}>
+      <DeletionForm {...props} />
+    </Dialog>
+  );
+}
+
 /** Deletes the user's own account, after their password and a confirmation. */
-export function DeleteAccount({ state, session, onDeleted }: DeleteAccountProps): JSX.Element {
-  const password = useCurrentPassword({ state, session });
+function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
+  const password = useCurrentPassword(chat);
   const [problem, setProblem] = useState('');
+  const [isAwaitingSignIn, setIsAwaitingSignIn] = useState(false);
+
+  const reset = (): void => {
+    setProblem('');
+    setIsAwaitingSignIn(false);
+  };
 
   const deleteAccount = async (): Promise<void> => {
     if (password.isBusy) return;
 
-    setProblem('');
-    const outcome = await password.send(`5|${state.account?.id}`);
-    if (outcome.kind === 'done') onDeleted();
-    else setProblem(outcome.why);
+    reset();
+    const outcome = await password.run((typed) => sendWithSignIn(chat, `5|${chat.state.account?.id}`, typed));
+    if (outcome.kind === 'done') return onDeleted();
+
+    setProblem(outcome.why);
+    setIsAwaitingSignIn(needsSignIn(outcome));
   };
 
   // Enter in the password's field deletes nothing.
   return (
-    <details>
-      <summary>{say('deleteAccount')}</summary>
+    <>
       <form class="passwords" onSubmit={(event) => event.preventDefault()}>
         {password.field}
         <Problem text={problem} />
@@ -42,6 +74,11 @@ export function DeleteAccount({ state, session, onDeleted }: DeleteAccountProps)
           </ConfirmButton>
         </div>
       </form>
-    </details>
+      {isAwaitingSignIn && (
+        <div class="passwords">
+          <SignInAgain {...chat} purpose={{ kind: 'delete', name: '' }} onDone={reset} />
+        </div>
+      )}
+    </>
   );
 }

@@ -9,10 +9,7 @@ import { useStore } from '../session/store.ts';
 import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { Dialog, Field } from '../ui/elements.tsx';
 import { useCurrentPassword } from './current-password.tsx';
-import { SignInAgain, signInWithPassword, signsInByPassword } from './sign-in-again.tsx';
-
-const needsSignIn = (outcome: Outcome): boolean =>
-  outcome.kind === 'refused' && outcome.reason === 'mail-needs-sign-in';
+import { SignInAgain, needsSignIn, sendWithSignIn } from './sign-in-again.tsx';
 
 function statusOf(outcome: Outcome, mail: string): StatusMessage {
   if (outcome.kind === 'refused') return { kind: 'refused', text: outcome.why };
@@ -44,25 +41,15 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
     return () => removeEventListener('focus', reload);
   }, [session]);
 
-  /** If the cluster wants a recent sign-in, the password that the form has asked for serves for that too. */
-  const send = async (mail: string, typedPassword: string): Promise<Outcome> => {
-    const outcome = await session.command(`mail|${mail}`);
-    if (!needsSignIn(outcome) || !signsInByPassword(state)) return outcome;
-
-    const signIn = await signInWithPassword({ state, session }, typedPassword, 'otp');
-    if (signIn.kind === 'refused') return signIn;
-
-    onSignedIn();
-    return session.command(`mail|${mail}`);
-  };
-
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (password.isBusy) return;
 
     setStatus(null);
     const mail = (typed ?? state.ownAccount.mail).trim();
-    const outcome = await password.run((typedPassword) => send(mail, typedPassword));
+    const outcome = await password.run((it) =>
+      sendWithSignIn({ state, session }, `mail|${mail}`, it, onSignedIn),
+    );
     setStatus(statusOf(outcome, mail));
     setWaiting(needsSignIn(outcome) ? mail : null);
     if (outcome.kind === 'done') await session.lists.load();

@@ -11,17 +11,11 @@ import { daysAgo } from '../i18n/dates.ts';
 import { say, locale } from '../i18n/say.ts';
 import type { OwnAccount } from '../model/chat-state.ts';
 import type { ChatProps } from '../session/chat-session.ts';
-import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
-import {
-  completeSsoLogin,
-  hasSsoPromptFailed,
-  redirectToProvider,
-  ssoPurposeName,
-  type SsoPurpose,
-} from '../session/sso-login.ts';
-import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
-import { Icon, Problem } from '../ui/elements.tsx';
-import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
+import { pageSetting, ssoProviderName } from '../session/page-parameters.ts';
+import { hasSsoPromptFailed, redirectToProvider, type SsoPurpose } from '../session/sso-login.ts';
+import { useStore } from '../session/store.ts';
+import { Icon } from '../ui/elements.tsx';
+import { signOnResult } from './return-from-provider.tsx';
 
 interface SsoButtonProps {
   /** The display name of the single sign-on provider. */
@@ -89,42 +83,9 @@ interface ProviderProps extends ChatProps {
   readonly provider: string;
 }
 
-/** Starts a single sign-on that links the account, which gives that identity a lasting way into it. */
-export function LinkForm({
-  state,
-  session,
-  provider,
-  purpose,
-}: ProviderProps & Pick<SsoButtonProps, 'purpose'>): JSX.Element {
-  const password = useCurrentPassword({ state, session });
-  const [problem, setProblem] = useState('');
-  const [skipsPrompt, setSkipsPrompt] = useState(false);
-  if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
-
-  const link = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (password.isBusy) return;
-
-    setProblem('');
-    const outcome = await password.run(() =>
-      redirectToProvider({ skipsPrompt }, purpose).then(() => ({ kind: 'done' })),
-    );
-    if (outcome.kind === 'refused') setProblem(outcome.why);
-  };
-
-  return (
-    <form class="passwords" onSubmit={(event) => void link(event)}>
-      {password.field}
-      <Problem text={problem} />
-      <SkipPrompt provider={provider} isChecked={skipsPrompt} onChange={setSkipsPrompt} />
-      <FormActions label={say('signInWith', { name: provider })} isBusy={password.isBusy} />
-    </form>
-  );
-}
-
 /** The user's single sign-on settings. */
 export function SsoSettings({ state, session, provider }: ProviderProps): JSX.Element {
-  const { ssoExpiry: expiry, isSsoLinked } = state.ownAccount;
+  const { ssoExpiry: expiry } = state.ownAccount;
   const day = new Date(expiry || 0).toLocaleDateString(locale, { day: 'numeric', month: 'long' });
 
   // Devices get no notice when an operator unlinks the account.
@@ -138,9 +99,8 @@ export function SsoSettings({ state, session, provider }: ProviderProps): JSX.El
           {expiry === '' ? say('ssoOffer', { name: provider }) : say('ssoUntil', { name: provider, day })}
         </p>
         {expiry === '' && pageSetting('sso') !== null && <p class="notice">{say('linkEndsPassword')}</p>}
-        {isSsoLinked && <SsoButton provider={provider} variant="plain" />}
+        <SsoButton provider={provider} variant="plain" />
       </div>
-      {!isSsoLinked && <LinkForm state={state} session={session} provider={provider} />}
     </details>
   );
 }
@@ -156,60 +116,32 @@ function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
   return Date.now() > untilMs - Math.min(REMINDER_LEAD_MS, (untilMs - Date.parse(lastSsoLogin)) / 4);
 }
 
-/** The button that renews the single sign-on. For an unlinked account, that would make a new link. */
-function Renewal({ state, session, provider }: ProviderProps): JSX.Element {
-  const [isAsking, setIsAsking] = useState(false);
-  const label = isRenewalDue(state.ownAccount)
+/** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
+export function SsoReminder({ state }: Pick<ChatProps, 'state'>): JSX.Element | null {
+  const result = useStore(signOnResult);
+  const provider = ssoProviderName();
+  if (provider === null) return null;
+
+  const isDue = isRenewalDue(state.ownAccount);
+  const label = isDue
     ? say('signInAgain', { name: provider, day: deadlineText(state.ownAccount.ssoExpiry) })
     : say('signInWith', { name: provider });
-
-  if (state.ownAccount.isSsoLinked || !hasUsablePassword(state))
-    return <SsoButton provider={provider} label={label} />;
-
-  return (
-    <>
-      <Button variant="primary" onClick={() => setIsAsking(!isAsking)}>
-        {label}
-      </Button>
-      {isAsking && <LinkForm state={state} session={session} provider={provider} />}
-    </>
-  );
-}
-
-/** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
-export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
-  const [result, setResult] = useState<StatusMessage | null>(null);
-  const [isTicketExpired, setIsTicketExpired] = useState(false);
-  const provider = ssoProviderName();
-
-  // A ticket in the address means that the user has just come back from the provider.
-  useEffect(() => {
-    if (provider === null || !hasSsoTicket()) return;
-    const success =
-      ssoPurposeName('unenrol') === null ? say('signedInWith', { name: provider }) : say('factorIsOff');
-    void completeSsoLogin(session).then((outcome) => {
-      setIsTicketExpired(outcome.kind === 'refused' && outcome.reason === 'no-ticket');
-      setResult(
-        outcome.kind === 'refused' ? { kind: 'refused', text: outcome.why } : { kind: 'done', text: success },
-      );
-    });
-  }, []);
-
-  if (provider === null) return null;
   return (
     <>
       <div role="status">
         {result !== null && result.text !== '' && (
-          <button class={`notice closes ${result.kind}`} type="button" onClick={() => setResult(null)}>
+          <button
+            class={`notice closes ${result.kind}`}
+            type="button"
+            onClick={() => signOnResult.change(() => null)}
+          >
             {result.text}
             <Icon name="close" />
             <span class="for-readers">{say('close')}</span>
           </button>
         )}
       </div>
-      {(isRenewalDue(state.ownAccount) || (isTicketExpired && result !== null)) && (
-        <Renewal state={state} session={session} provider={provider} />
-      )}
+      {(isDue || result?.isTicketExpired === true) && <SsoButton provider={provider} label={label} />}
     </>
   );
 }

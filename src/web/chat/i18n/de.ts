@@ -1181,6 +1181,8 @@ export const answers: Language['answers'] = {
   'sso-only': 'Hier müssen sich alle mit {subject} anmelden.',
   'sign-in-again': 'Um ein App-Passwort zu erstellen, melde dich zuerst neu an.',
   'mail-needs-sign-in': 'Um deine Mailadresse zu ändern, melde dich zuerst neu an.',
+  'delete-needs-sign-in': 'Um dein Konto zu löschen, melde dich zuerst neu an.',
+  'link-needs-sign-in': 'Ohne kürzliche Anmeldung lässt sich dieses Konto nicht verknüpfen. Bitte einen Betreiber, dessen E-Mail-Adresse festzulegen.',
   'no-sign-in': 'Diese Anmeldung ist schon beendet.',
   'sign-in-too-old': 'Deine Sitzung ist abgelaufen. Melde dich neu an.',
   'too-many-in-sections': 'Deine Abschnitte enthalten {limit} Gespräche. Entferne zuerst eines.',

@@ -1156,6 +1156,8 @@ export const answers = {
   'sso-only': 'Everybody here must sign in with {subject}.',
   'sign-in-again': 'To create an app password, sign in again first.',
   'mail-needs-sign-in': 'To change your email address, sign in again first.',
+  'delete-needs-sign-in': 'To delete your account, sign in again first.',
+  'link-needs-sign-in': 'This account can’t be linked without a recent sign-in. Ask an operator to set its email address.',
   'no-sign-in': 'That sign-in has already ended.',
   'sign-in-too-old': 'Your session has expired. Sign in again.',
   'too-many-in-sections': 'Your sections have {limit} conversations. Remove one first.',

@@ -1181,6 +1181,8 @@ export const answers: Language['answers'] = {
   'sso-only': 'Aquí todos deben iniciar sesión con {subject}.',
   'sign-in-again': 'Para crear una contraseña de aplicación, vuelve a iniciar sesión primero.',
   'mail-needs-sign-in': 'Para cambiar tu dirección de correo, vuelve a iniciar sesión primero.',
+  'delete-needs-sign-in': 'Para eliminar tu cuenta, vuelve a iniciar sesión primero.',
+  'link-needs-sign-in': 'Esta cuenta no se puede vincular sin un inicio de sesión reciente. Pide a un operador que le asigne tu dirección de correo.',
   'no-sign-in': 'Esa sesión ya ha terminado.',
   'sign-in-too-old': 'Tu sesión ha caducado. Vuelve a iniciar sesión.',
   'too-many-in-sections': 'Tus secciones tienen {limit} conversaciones. Quita una primero.',

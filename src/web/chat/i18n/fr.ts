@@ -1181,6 +1181,8 @@ export const answers: Language['answers'] = {
   'sso-only': 'Ici, tout le monde doit se connecter avec {subject}.',
   'sign-in-again': 'Pour créer un mot de passe d’application, reconnectez-vous d’abord.',
   'mail-needs-sign-in': 'Pour modifier votre adresse e-mail, reconnectez-vous d’abord.',
+  'delete-needs-sign-in': 'Pour supprimer votre compte, reconnectez-vous d’abord.',
+  'link-needs-sign-in': 'Ce compte ne peut pas être associé sans connexion récente. Demandez à un opérateur de définir son adresse e-mail.',
   'no-sign-in': 'Cette session est déjà terminée.',
   'sign-in-too-old': 'Votre session a expiré. Reconnectez-vous.',
   'too-many-in-sections': 'Vos sections contiennent {limit} conversations. Retirez-en une d’abord.',

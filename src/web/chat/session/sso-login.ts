@@ -27,7 +27,7 @@ const PURPOSE_KEY = 'conclave.sso-purpose';
 
 /** The command that follows a single sign-on. `name` is an account to link, an app password or an address. */
 export interface SsoPurpose {
-  readonly kind: 'link' | 'app' | 'mail' | 'unenrol';
+  readonly kind: 'link' | 'app' | 'mail' | 'unenrol' | 'delete';
   readonly name: string;
 }
 
@@ -44,6 +44,9 @@ export const pendingAppName = new Store<string | null>(null);
 
 /** The email address for which the user has just signed in again. An empty one removes the address. */
 export const pendingAddress = new Store<string | null>(null);
+
+/** Whether the user has just signed in again to delete their account. */
+export const isDeletionPending = new Store(false);
 
 /** Whether a single sign-on with a prompt has begun, and has not succeeded. */
 export const hasSsoPromptFailed = (): boolean => browserStorage('localStorage').getItem(PROMPT_KEY) === TRIED;
@@ -95,14 +98,19 @@ export function takeSsoProof(): string {
   return `${takeSsoTicket() ?? 'none'}|${code}`;
 }
 
-/** Completes single sign-on with the command `vouch`. */
-export async function completeSsoLogin(session: ChatSession, proof = takeSsoProof()): Promise<SignInOutcome> {
+/** Completes single sign-on. With the password of the account that is signed in, it links that account. */
+export async function completeSsoLogin(
+  session: ChatSession,
+  proof = takeSsoProof(),
+  password?: string,
+): Promise<SignInOutcome> {
   const { account } = session.state.value;
   const [appName, address] = [ssoPurposeName('app'), ssoPurposeName('mail')];
   const unenrols = account !== null && ssoPurposeName('unenrol') !== null;
+  const deletes = ssoPurposeName('delete') !== null;
   forgetSsoPurpose();
 
-  const line = `vouch|${proof}`;
+  const line = password === undefined ? `vouch|${proof}` : `link|${proof}|${account?.id}|${password}`;
   const outcome = await (unenrols ? session.signInAgain(line, 'unenrol') : session.loginWith(line));
   if (outcome.kind === 'refused') return outcome;
 
@@ -111,5 +119,6 @@ export async function completeSsoLogin(session: ChatSession, proof = takeSsoProo
 
   pendingAppName.change(() => appName);
   pendingAddress.change(() => address);
+  isDeletionPending.change(() => deletes);
   return outcome;
 }

@@ -1,0 +1,101 @@
+/*
+ * Completes a single sign-on for a user who is signed in already. If it links their account, that identity
+ * gets a lasting way in, so the user must give their password. The page asks for it only now, because neither
+ * the password nor the connection that verified it outlasts the visit to the provider.
+ */
+
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { say } from '../i18n/say.ts';
+import type { ChatProps, ChatSession } from '../session/chat-session.ts';
+import { hasSsoTicket, ssoProviderName } from '../session/page-parameters.ts';
+import { completeSsoLogin, forgetSsoPurpose, ssoPurposeName, takeSsoProof } from '../session/sso-login.ts';
+import { Store } from '../session/store.ts';
+import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
+import { Dialog, Problem } from '../ui/elements.tsx';
+import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
+
+/** The outcome, which the sidebar shows; null if there is none, or it was dismissed. */
+export const signOnResult = new Store<(StatusMessage & { readonly isTicketExpired?: boolean }) | null>(null);
+
+async function complete(session: ChatSession, proof: string, password?: string): Promise<void> {
+  const name = ssoProviderName() ?? '';
+  const success = ssoPurposeName('unenrol') === null ? say('signedInWith', { name }) : say('factorIsOff');
+
+  const outcome = await completeSsoLogin(session, proof, password);
+  signOnResult.change(() =>
+    outcome.kind === 'refused'
+      ? { kind: 'refused', text: outcome.why, isTicketExpired: outcome.reason === 'no-ticket' }
+      : { kind: 'done', text: success },
+  );
+}
+
+async function needsPassword(session: ChatSession): Promise<boolean> {
+  await session.lists.load();
+  const state = session.state.value;
+  if (state.ownAccount.isSsoLinked || !hasUsablePassword(state)) return false;
+
+  // Only an account without a password passes an empty `verify`.
+  return (await session.request('verify')).code !== 'ok';
+}
+
+export function ReturnFromProvider({ state, session }: ChatProps): JSX.Element | null {
+  /** The proof of the single sign-on that waits for the password. */
+  const [waiting, setWaiting] = useState<string | null>(null);
+
+  // A ticket in the address means that the user has just come back from the provider.
+  useEffect(() => {
+    if (ssoProviderName() === null || !hasSsoTicket()) return;
+
+    const proof = takeSsoProof();
+    void needsPassword(session).then((isNeeded) => (isNeeded ? setWaiting(proof) : complete(session, proof)));
+  }, []);
+  // The next user of this tab must not see the outcome.
+  useEffect(() => () => signOnResult.change(() => null), []);
+  if (waiting === null) return null;
+
+  const link = (password: string): void => {
+    setWaiting(null);
+    void complete(session, waiting, password);
+  };
+  const cancel = (): void => {
+    setWaiting(null);
+    forgetSsoPurpose();
+  };
+  return <LinkDialog state={state} session={session} onPassword={link} onClose={cancel} />;
+}
+
+interface LinkDialogProps extends ChatProps {
+  /** Gets the password once it is verified. */
+  readonly onPassword: (password: string) => void;
+  readonly onClose: () => void;
+}
+
+function LinkDialog({ state, session, onPassword, onClose }: LinkDialogProps): JSX.Element {
+  const password = useCurrentPassword({ state, session });
+  const [problem, setProblem] = useState('');
+  const name = ssoProviderName() ?? '';
+
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (password.isBusy) return;
+
+    setProblem('');
+    const outcome = await password.run(async (typed) => {
+      onPassword(typed);
+      return { kind: 'done' };
+    });
+    if (outcome.kind === 'refused') setProblem(outcome.why);
+  };
+
+  return (
+    <Dialog title={say('signInWith', { name })} onClose={onClose}>
+      <form class="passwords" onSubmit={(event) => void submit(event)}>
+        <p>{say('linkByPassword', { account: state.account?.name ?? '', name })}</p>
+        {password.field}
+        <Problem text={problem} />
+        <FormActions label={say('linkAndSignIn')} isBusy={password.isBusy} />
+      </form>
+    </Dialog>
+  );
+}
