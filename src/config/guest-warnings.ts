@@ -20,7 +20,7 @@ export function guestWarnings(
     );
   if (guests.providerAdmits === 'everyone')
     warnings.push(
-      "A guest with an account at the provider of single sign-on gets a member's account by signing in there. To admit only your team, repeat the setup with --only CLAIM=VALUE",
+      "A guest with an account at the provider of single sign-on gets a member's account by signing in there. To admit only your team: npx --no conclave sso only CLAIM=VALUE",
     );
   else if (guests.providerAdmits !== undefined)
     warnings.push(

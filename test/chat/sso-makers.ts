@@ -10,7 +10,7 @@ export const ssoMakers = (pick: PickOne, isMoving: () => boolean) => ({
     client: 'chat',
     secret: 'secret',
     name: 'Example Ltd',
-    only: '',
+    only: 'groups=chat',
     mail: 'verified' as const,
     days: pick(1, 30),
   }),

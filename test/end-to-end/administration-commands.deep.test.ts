@@ -95,7 +95,7 @@ it('conclave sso require needs a provider, and then doctor notes the unlinked ac
   expect(await run('sso require on')).toMatchObject({ code: 1, stdout: '' });
 
   // The provider is a port of this cluster. It is no provider, so doctor also reports that.
-  await conclave(`sso setup https://127.0.0.1:${cluster.node('n1').http.port} --client chat`);
+  await conclave(`sso setup https://127.0.0.1:${cluster.node('n1').http.port} --client chat --only everyone`);
   expect(await conclave('sso require on')).toContain('must use single sign-on');
   // Only notes end with a full stop. Problems have none.
   expect((await run('doctor')).stdout).toMatch(/^Single sign-on is required, but .*: .*\bkim\. .*\.$/m);

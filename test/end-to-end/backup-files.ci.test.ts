@@ -361,7 +361,9 @@ describe('a file that nodes lack', () => {
 
 it('conclave restore leaves single sign-on on', async () => {
   writeFileSync(at('sso-secret'), 'a secret');
-  const words = 'sso setup https://127.0.0.1:1 --client chat --secret-file sso-secret'.split(' ');
+  const words = 'sso setup https://127.0.0.1:1 --client chat --only everyone --secret-file sso-secret'.split(
+    ' ',
+  );
   await conclave(cluster, ...words);
   await conclave(cluster, 'sso', 'require', 'on');
 

@@ -20,7 +20,7 @@ beforeAll(async () => {
   await ask(`enrol|${SEED}|${codeAt(Date.now())}|1|ann|${PASSWORD}`);
   await ask(`1|ben|${PASSWORD}`);
   await cli('settings secondFactor=all loginDays=30');
-  await cli('sso setup https://localhost:1 --client chat');
+  await cli('sso setup https://localhost:1 --client chat --only everyone');
   await cli('sso require all');
   await cli('backup monday');
 

@@ -41,7 +41,17 @@ test('only requests to the outside use the proxy, and no output has its password
 
   // `doctor` has each node contact the provider.
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
-  const setup = ['sso', 'setup', provider.issuer, '--client', CLIENT.client, '--secret-file', 'secret.txt'];
+  const setup = [
+    'sso',
+    'setup',
+    provider.issuer,
+    '--client',
+    CLIENT.client,
+    '--secret-file',
+    'secret.txt',
+    '--only',
+    'everyone',
+  ];
   expect(await Command.run(setup, cluster.folder)).toMatchObject({ code: 0, stderr: '' });
   const report = await until('only n3 fails to reach the provider', async () => {
     const { stdout } = await conclave.attempt(cluster, 'doctor');

@@ -57,7 +57,7 @@ async function sendCommand(id: string, line: string): Promise<string> {
 test('a single sign-on finishes on another node if the node that started it dies', async () => {
   writeFileSync(join(cluster.folder, 'secret.txt'), `${CLIENT.secret}\n`);
   const output = await cli(
-    `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
+    `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --only everyone --name Example_Ltd`,
   );
   // The output lists one redirect URL for each of the three nodes.
   expect(output).toMatch(

@@ -191,7 +191,7 @@ export class Stage {
       ['/push/services', { services: `${push.name} ${otherPush.name}` }],
       ['/push', { push: 'on' }],
       ['/mail', { server: mail.address, from: 'chat@example.com' }],
-      ['/login', { issuer: provider.issuer, ...CLIENT }],
+      ['/login', { issuer: provider.issuer, ...CLIENT, only: 'everyone' }],
       ...FORGETFUL.map((name) => [`/people/${name}/address`, { mail: `${name}@${FLOODED_DOMAIN}` }] as const),
     );
 

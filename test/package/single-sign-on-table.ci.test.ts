@@ -11,6 +11,7 @@ import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import { SingleSignOn, hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../src/transport/sso/provider.ts';
 import { AccountMail } from '../../src/transport/mail/mail.ts';
+import { EVERYONE, claimFor } from '../../src/chat/state/login-and-mail.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { CLIENT, LoginBrowser, ConfigurableProvider } from '../support/identity-providers.ts';
 import { PipeHarness, type SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
@@ -57,7 +58,7 @@ beforeEach(async () => {
     mailer: { send: async (_server, { text }) => void emails.push(text) },
     warn: () => undefined,
   });
-  runOperatorCommand(enableSso(''));
+  runOperatorCommand(enableSso(EVERYONE));
   runOperatorCommand({
     kind: 'mail',
     mail: 'on',
@@ -70,8 +71,8 @@ beforeEach(async () => {
 afterEach(() => provider.close());
 
 /**
- * The operator command that turns single sign-on on, for logins of 30 days. `only` is a required claim, or ''
- * for none.
+ * The operator command that turns single sign-on on, for logins of 30 days. `only` is a required claim, or
+ * `everyone`.
  */
 const enableSso = (only: string): OperatorCommand => ({
   kind: 'login',
@@ -79,7 +80,7 @@ const enableSso = (only: string): OperatorCommand => ({
   issuer: provider.issuer,
   ...CLIENT,
   name: 'Example Ltd',
-  only,
+  only: claimFor(only, CLIENT.client),
   mail: 'verified',
   days: 30,
 });

@@ -27,7 +27,9 @@ beforeAll(async () => {
   browser = await startChromium();
 
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
-  await cli(`sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`);
+  await cli(
+    `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --only everyone --name Acme`,
+  );
 });
 afterEach(async () => {
   for (const context of browser.contexts()) await context.close();

@@ -156,7 +156,10 @@ describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
 
       writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT_SECRET);
       const options = ['--client', 'conclave', '--secret-file', 'secret.txt', '--name', 'Glewlwyd'];
-      const setup = await Command.runProgram(['sso', 'setup', issuer, ...options], cluster.folder);
+      const setup = await Command.runProgram(
+        ['sso', 'setup', issuer, '--only', 'everyone', ...options],
+        cluster.folder,
+      );
       expect(setup).toMatchObject({ code: 0, stderr: '' });
       expect(setup.stdout).toContain('signature check of ID tokens is on');
       if (!checksSignature) {

@@ -57,7 +57,9 @@ beforeAll(async () => {
   await cli('push services localhost:1');
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
   writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-  await cli(`people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`);
+  await cli(
+    `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --only everyone --name Acme`,
+  );
   await cli(`people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
 });
 beforeEach(async () => {
@@ -323,6 +325,7 @@ describe('the dialog for a code', () => {
   it('follows the first sign-on of a user who is signed in, also after an expired ticket', async () => {
     const seed = await signInAndEnrol();
     await openSection(SSO);
+    await button(SSO).click();
     await enter('Current password', PASSWORD);
     await enterWrongCode();
     await spoilTicket();

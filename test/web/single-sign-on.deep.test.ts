@@ -73,6 +73,8 @@ describe('single sign-on and password reset in the browser', () => {
       CLIENT.client,
       '--secret-file',
       'secret.txt',
+      '--only',
+      'everyone',
       '--name',
       'Example Ltd',
     );
@@ -264,11 +266,13 @@ describe('single sign-on and password reset in the browser', () => {
     await tab.getByLabel('Password').fill('her secret');
     await button('Sign in', tab).last().click();
 
-    const field = tab.getByLabel('Current password').filter({ visible: true });
+    const field = tab
+      .getByRole('dialog', { name: 'Sign in with Example Ltd' })
+      .getByLabel('Current password');
     const signedIn = tab.getByRole('button', { name: /^You have signed in with Example Ltd/ });
     const link = async (): Promise<void> => {
       await field.fill('a guess');
-      await button('Sign in with Example Ltd', tab).click();
+      await field.press('Enter');
       await tab
         .getByRole('alert')
         .filter({ hasText: /password/i })
@@ -285,8 +289,10 @@ describe('single sign-on and password reset in the browser', () => {
     await openAccount(tab);
     await tab.getByText('Sign in with Example Ltd').first().click();
     await tab.getByLabel('Use the account that is already signed in to Example Ltd').check();
-    const [request] = await Promise.all([tab.waitForRequest('**/login?*'), link()]);
+    const start = button('Sign in with Example Ltd', tab);
+    const [request] = await Promise.all([tab.waitForRequest('**/login?*'), start.click()]);
     expect(request.url()).not.toContain('ask=who');
+    await link();
 
     await openAccount(tab);
     await tab.getByText('Sign in with Example Ltd').first().click();
@@ -314,8 +320,9 @@ describe('single sign-on and password reset in the browser', () => {
     await openAccount();
     await page.getByText('Sign in with Example Ltd').first().click();
     await page.getByText('you can no longer sign in with your password').waitFor();
-    await page.getByLabel('Current password').filter({ visible: true }).fill('a new one');
     await button('Sign in with Example Ltd').click();
+    await page.getByLabel('Current password').filter({ visible: true }).fill('a new one');
+    await button('Link and sign in').click();
     await page.getByText('You have signed in with Example Ltd').first().waitFor();
 
     await openAccount();

@@ -60,7 +60,9 @@ beforeAll(async () => {
   await cli('push services localhost:1');
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
   writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-  await cli(`people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`);
+  await cli(
+    `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --only everyone --name Acme`,
+  );
   await cli(`people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
 });
 beforeEach(async () => {

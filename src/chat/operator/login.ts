@@ -13,7 +13,7 @@ import { refuse } from '../rules/command.ts';
 import { endLinksToOtherAddresses } from '../rules/end-logins.ts';
 import { refusePostingBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
-import { SSO_REQUIRED, switchService, isOn } from '../state/login-and-mail.ts';
+import { EVERYONE, SSO_REQUIRED, claimFor, switchService, isOn } from '../state/login-and-mail.ts';
 import { asciiAddress, isMailAddress } from '../text/mail-addresses.ts';
 import {
   withAccount,
@@ -34,9 +34,12 @@ const STATES = ['on', 'off'] as const;
 const ISSUER = /^https:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?$/;
 /** The slashes at the end of a URL. The lookbehind keeps the match linear. */
 const END_SLASHES = /(?<!\/)\/+$/;
+export const CLAIM = /^[^=]+=./;
 const MAX_DAYS = 365;
 /** Which email addresses from the provider are accepted: only `verified` ones, or all (`trusted`). */
 const MAIL_TRUST = ['verified', 'trusted'] as const;
+
+export const ONLY_HELP = `a claim that users must have, such as groups=chat or hd=example.com, or ${EVERYONE} for all users of the provider`;
 
 const issuerParameter: Parameter<string> = {
   type: 'note',
@@ -93,8 +96,11 @@ export const login = defineOperatorCommand('login', {
     return { subject: auditSubject(login, issuer), changes: [...changes, ...issuerChanges] };
   },
 
-  validate: ({ issuer, client }) =>
-    issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
+  validate({ issuer, client, only }) {
+    if (issuer === '') return null;
+    if (client === '') return '--client is required: the client ID from the provider';
+    return CLAIM.test(only) ? null : `--only is required: ${ONLY_HELP}`;
+  },
 
   method: 'POST',
   path: '/login',
@@ -106,7 +112,7 @@ export const login = defineOperatorCommand('login', {
     client: optionalText('the client ID from the provider; required for setup'),
     secret: secretInFile('a file that contains the client secret'),
     name: optionalText('the provider\'s name on the sign-in button, such as "Example Ltd"'),
-    only: optionalText('a claim that users must have, such as groups=chat or hd=example.com'),
+    only: optionalText(`${ONLY_HELP}; required for setup`),
     mail: {
       ...oneOfWords(
         MAIL_TRUST,
@@ -119,6 +125,7 @@ export const login = defineOperatorCommand('login', {
   toFields: ({ issuer, ...options }) => ({
     ...options,
     name: providerName({ issuer, ...options }),
+    only: claimFor(options.only, options.client),
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
     issuer: urlIn(issuer),
   }),

@@ -4,7 +4,7 @@ import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 // oxlint-disable-next-line no-restricted-imports -- the user has no account yet
-import { Person, findAccount, isTaken, nameKey } from '../state/people.ts';
+import { Person, findAccount, isTaken, nameKey, type Invitation } from '../state/people.ts';
 import { changeNothing, type Decision, type CommandSource } from './command.ts';
 import { refuseIfNoSpaceForAccount } from './limits.ts';
 import { loginChanges } from './logins.ts';
@@ -20,6 +20,17 @@ export interface NewAccount {
 /** The refusal if the name is in use, or if the cluster has no space for another account; otherwise null. */
 export const refuseNewAccount = (state: ChatState, name: string): Decision<never> | null =>
   isTaken(state, name) ? changeNothing({ kind: 'name-taken', name }) : refuseIfNoSpaceForAccount(state);
+
+/** Whether the invitation admits somebody at this cluster time. */
+export const isValidInvitation = (state: ChatState, invitation: Invitation, nowMs = state.atMs): boolean =>
+  invitation.uses > 0 && invitation.untilMs >= nowMs && !isInviterGone(state, invitation);
+
+/**
+ * A user's invitations stop working when that user is banned or deleted. An operator's invitation has the
+ * inviter 0.
+ */
+const isInviterGone = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
+  inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);
 
 /** The `Person` record of a user who signs up now. It has what is known about them beyond their login. */
 export function newPerson(state: ChatState): Person {

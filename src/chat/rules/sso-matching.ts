@@ -5,10 +5,13 @@
  */
 
 import type { ChatState } from '../state/chat-state.ts';
+import { addressedTo } from '../state/invited-addresses.ts';
+import { providerOf } from '../state/login-and-mail.ts';
 // oxlint-disable-next-line no-restricted-imports -- the user has no account yet
 import { findAccount, mailKey, type Person } from '../state/people.ts';
 import { awaitsLink, formerIssuerOf, isFoundByAddress, isLinked } from '../state/sso-links.ts';
 import { refuse, type Decision } from './command.ts';
+import { isValidInvitation } from './new-accounts.ts';
 
 /** A user's identity, as the node received it from the single sign-on provider. */
 export interface VerifiedIdentity {
@@ -61,6 +64,26 @@ export const isNewUser = (state: ChatState, identity: VerifiedIdentity): boolean
   !state.people.bySsoIdentity.of(identity.company).some((it) => isLinked(state, it)) &&
   personByMail(state, identity) === undefined &&
   refuseSecondAccount(state, identity) === null;
+
+/**
+ * Refuses a new account while no operator has chosen whom single sign-on admits, because a public provider
+ * vouches for anybody. A user whose address has an open invitation is chosen, unless it is a guest's.
+ */
+export function refuseUnchosenUser(
+  state: ChatState,
+  { mail }: VerifiedIdentity,
+  nowMs: number,
+): Decision<never> | null {
+  if (providerOf(state)?.only !== '') return null;
+
+  const { registration, invitations } = state.people;
+  const isInvited =
+    registration !== 'closed' &&
+    addressedTo(invitations.values(), mail).some(
+      (it) => it.guestRoom === undefined && isValidInvitation(state, it, nowMs),
+    );
+  return isInvited ? null : refuse('sso-creates-none', '');
+}
 
 export function refuseIfAnyBanned(people: readonly Person[]): Decision<never> | null {
   const [reason] = people.flatMap(({ ban }) => ban ?? []);

@@ -25,7 +25,10 @@ export interface Provider {
   readonly secret: string;
   /** The name shown to users, such as `Example Ltd`. */
   readonly name: string;
-  /** The claim that a user must have, such as `groups=chat`. Empty: every user of the provider may log in. */
+  /**
+   * The claim that a user must have, such as `groups=chat`. It is empty after a setup of release 1.2 or older
+   * without `--only`. Users then need no claim, but get no new account (`refuseUnchosenUser`).
+   */
   readonly only: string;
   /** Whether only addresses that the provider has verified are accepted, or all. */
   readonly mail: 'verified' | 'trusted';
@@ -36,6 +39,20 @@ export interface Provider {
   /** The claim that must report a second factor, with its accepted values, such as `amr=mfa,hwk`. */
   readonly factor?: string;
 }
+
+/** The value of `--only` that admits every user of the provider. */
+export const EVERYONE = 'everyone';
+
+/**
+ * The claim that stands for a value of `--only`. Every valid ID token names the client in `aud`. So a node of
+ * release 1.2, which does not know the word `everyone`, admits the same users.
+ */
+export const claimFor = (only: string, client: string): string =>
+  only === EVERYONE ? `aud=${client}` : only;
+
+/** The value of `--only` that the operator has chosen; empty if there is none. */
+export const chosenOnly = ({ only, client }: Provider): string =>
+  only === claimFor(EVERYONE, client) ? EVERYONE : only;
 
 export interface MailServer {
   /** `smtp://mail.example.com:587`, or `smtps:` */

@@ -350,6 +350,10 @@ export const REFUSALS = {
     'denied',
     'linking the account needs a sign-in within the last {limit} minutes: sign in again, or ask an operator to set its email address',
   ],
+  'sso-creates-none': [
+    'denied',
+    'single sign-on creates no accounts here yet: sign up with an invitation, or ask an operator to run conclave sso only',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -180,7 +180,13 @@ describe('a task that takes several commands', () => {
 
   it('ends 200 expired single sign-ons at a time', () => {
     assertInRounds(200, (chat, names) => {
-      const provider = { issuer: 'https://login.example', client: 'chat', secret: '', name: '', only: '' };
+      const provider = {
+        issuer: 'https://login.example',
+        client: 'chat',
+        secret: '',
+        name: '',
+        only: 'groups=chat',
+      };
       chat.operate({ kind: 'login', login: 'on', ...provider, mail: 'verified', days: 1 });
       for (const name of names)
         expectSuccess(chat.visitor({ kind: 'vouch', company: name, name, mail: '', displayName: '' }));

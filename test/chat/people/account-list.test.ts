@@ -25,7 +25,7 @@ const SSO_ON = {
   client: 'conclave',
   secret: 'hush',
   name: 'Example Ltd',
-  only: '',
+  only: 'groups=chat',
   mail: 'verified',
   days: 30,
 } as const;

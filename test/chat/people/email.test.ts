@@ -127,7 +127,14 @@ describe('a password reset link', () => {
     });
 
     operate({ kind: 'unban', name: 'ann' });
-    const provider = { issuer: 'https://a.example', client: 'c', secret: '', name: 'A', only: '', days: 30 };
+    const provider = {
+      issuer: 'https://a.example',
+      client: 'c',
+      secret: '',
+      name: 'A',
+      only: 'groups=chat',
+      days: 30,
+    };
     operate({ kind: 'login', login: 'on', mail: 'verified', ...provider });
     const connection = chat.connect();
     chat.do(connection, checkedLogin(chat, 'ann123', true));

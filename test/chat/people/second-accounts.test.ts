@@ -5,7 +5,14 @@ import { runView } from '../../../src/base/run-view.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { Chat, n1 } from '../harness.ts';
 
-const PROVIDER = { client: 'chat', secret: '', name: '', only: '', mail: 'verified', days: 30 } as const;
+const PROVIDER = {
+  client: 'chat',
+  secret: '',
+  name: '',
+  only: 'groups=chat',
+  mail: 'verified',
+  days: 30,
+} as const;
 let chat: Chat;
 
 const operate = (command: OperatorCommand) =>

@@ -103,7 +103,7 @@ describe('sign-out|others', () => {
       kind: 'login',
       login: 'on',
       ...provider,
-      only: '',
+      only: 'groups=chat',
       mail: 'verified',
       days: 30,
     } as const;

@@ -15,7 +15,14 @@ const personOf = (name: string) => chat.machine.people().byName(name)!;
 const confirm = (name: string, mail: string) =>
   submit({ kind: 'set-mail', account: personOf(name).account, mail });
 const ban = (name: string) => operate({ kind: 'ban', name, note: 'spam' });
-const PROVIDER = { client: 'chat', secret: '', name: '', only: '', mail: 'verified', days: 30 } as const;
+const PROVIDER = {
+  client: 'chat',
+  secret: '',
+  name: '',
+  only: 'groups=chat',
+  mail: 'verified',
+  days: 30,
+} as const;
 const setUp = (host: string) =>
   operate({ kind: 'login', login: 'on', issuer: `https://${host}`, ...PROVIDER });
 

@@ -145,7 +145,13 @@ describe('the name of a user group', () => {
   });
 
   it('gets a number for a user who arrives by single sign-on', () => {
-    const provider = { issuer: 'https://login.example', client: 'chat', secret: 's', name: 'Acme', only: '' };
+    const provider = {
+      issuer: 'https://login.example',
+      client: 'chat',
+      secret: 's',
+      name: 'Acme',
+      only: 'groups=chat',
+    };
     users.asOperator({ kind: 'login', login: 'on', ...provider, mail: 'verified', days: 1 });
     const signOn = { kind: 'vouch', company: 'k', name: 'oncall', mail: '', displayName: '' } as const;
 

@@ -131,6 +131,7 @@ export const EXTERNAL_SERVICE_STEPS: Readonly<Record<string, Step>> = {
     ...CLIENT,
     only: 'groups=chat',
   })),
+  'POST /login/only': operatorCommand('/login/only', () => ({ only: 'groups=chat' })),
   'POST /login/secret': operatorCommand('/login/secret', () => ({ secret: CLIENT.secret })),
   'single sign-on to a new account': {
     run: (attempt) => singleSignOn(attempt, `new${attempt.number}@example.com`),

@@ -146,6 +146,7 @@ export class ConversationScenario {
       issuer: 'https://127.0.0.1:9',
       client: 'chat',
       secret: 'of the chat',
+      only: 'everyone',
     });
     await cluster.operate('/login', { issuer: 'off' });
     await cluster.operate('/mail', { server: 'smtp://127.0.0.1:9', from: 'chat@example.com' });

@@ -33,7 +33,7 @@ const PROVIDER = {
   client: 'chat',
   secret: 'secret',
   name: 'Example',
-  only: '',
+  only: 'groups=chat',
   mail: 'verified',
   days: 30,
 } as const;

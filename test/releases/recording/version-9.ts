@@ -172,7 +172,12 @@ export class Version9Scenario {
    * reset. Single sign-on is off afterwards, so that a node that opens this data contacts no server.
    */
   async #unlink(round: number, provider: ConfigurableProvider): Promise<void> {
-    await this.#cluster.operate('/login', { issuer: provider.issuer, ...CLIENT, secret: 'expired' });
+    await this.#cluster.operate('/login', {
+      issuer: provider.issuer,
+      ...CLIENT,
+      secret: 'expired',
+      only: 'everyone',
+    });
     await this.#cluster.operate('/login/secret', { secret: CLIENT.secret });
     await this.#cluster.operate('/login/unlink', { all: true });
 
@@ -185,7 +190,11 @@ export class Version9Scenario {
     await this.#version11.linkByPassword(`lin${round}`, await this.#signOn(provider, `lin${round}`));
 
     // This leaves `sue` linked to a former issuer.
-    await this.#cluster.operate('/login', { issuer: `${provider.issuer}/moved`, ...CLIENT });
+    await this.#cluster.operate('/login', {
+      issuer: `${provider.issuer}/moved`,
+      ...CLIENT,
+      only: 'everyone',
+    });
     await this.#cluster.operate('/login', { issuer: 'off' });
   }
 

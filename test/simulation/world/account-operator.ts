@@ -214,7 +214,7 @@ function ssoCommand(stream: Stream): OperatorCommand {
     client: 'chat',
     secret: 'secret',
     name: 'Example',
-    only: '',
+    only: 'groups=chat',
     mail: 'verified',
     days: 30,
   } as const;

@@ -23,7 +23,7 @@ const PROVIDER = {
   client: 'chat',
   secret: 'secret',
   name: 'Example',
-  only: '',
+  only: 'groups=chat',
   mail: 'verified',
 } as const;
 

@@ -17,7 +17,11 @@ describe('a password link for an unlinked account with a second factor', () => {
     const factor = { use: 'enrol', seed: SEED, code: codeAt(0), wallTimeMs: 0 } as const;
     chat.do(chat.connect(), { kind: 'create', name: 'ann', passwordHash: 'hash', factor });
     operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
-    await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
+    await request('POST', '/login', {
+      issuer: 'https://login.example.com',
+      client: 'chat',
+      only: 'everyone',
+    });
     operate(command);
 
     const send = vi.fn<() => Promise<void>>(async () => undefined);

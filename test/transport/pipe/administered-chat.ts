@@ -97,8 +97,8 @@ export class AdministeredChat {
   }
 
   /** Configures a provider for single sign-on, or removes it with `off`. */
-  turnOnSso(login: 'on' | 'off' = 'on'): void {
+  turnOnSso(login: 'on' | 'off' = 'on', only = 'groups=chat'): void {
     const provider = { issuer: 'https://login.example.com', client: 'chat', secret: 's', name: 'Example' };
-    this.operate({ kind: 'login', login, ...provider, only: '', mail: 'verified', days: 30 });
+    this.operate({ kind: 'login', login, ...provider, only, mail: 'verified', days: 30 });
   }
 }

@@ -14,6 +14,7 @@ import {
 } from '../../rules/command.ts';
 import {
   isMentionAllName,
+  isValidInvitation,
   newPerson,
   refuseNewAccount,
   signUpChanges,
@@ -99,16 +100,7 @@ function admitGuest(
 }
 
 export const findValidInvitation = (state: ChatState, key: string): Invitation | undefined =>
-  state.people.invitations
-    .ascending()
-    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isInviterGone(state, it));
-
-/**
- * A user's invitations stop working when that user is banned or deleted. An operator's invitation has the
- * inviter 0.
- */
-const isInviterGone = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
-  inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);
+  state.people.invitations.ascending().find((it) => it.key === key && isValidInvitation(state, it));
 
 export function countUse(invitation: Invitation): Change {
   // An invitation for an email address has one use. It is dropped at once, so that the address is not kept.

@@ -203,7 +203,7 @@ export const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown
     Object.fromEntries(Object.entries(parameters).map(([name, spec]) => [name, parameterSchema(spec)])),
   );
 
-const NOTE = z
+export const NOTE = z
   .string({ error: 'must be a string' })
   .max(200, { error: 'must be at most 200 characters long' });
 

@@ -7,6 +7,7 @@
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
+import { chosenOnly } from '../../../chat/state/login-and-mail.ts';
 import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import type { PeopleViews, UnlinkedAccounts } from '../../../chat/views/people-views.ts';
@@ -27,6 +28,7 @@ import {
   toDetailedUser,
   type ExportPage,
 } from './person-export.ts';
+import { addSsoOnlyRoute } from './sso-only-route.ts';
 import { addSsoSecretRoute } from './sso-secret-route.ts';
 import { addTeamInvitationRoute } from './team-invitation-route.ts';
 import { wholeParameter } from '../whole-parameter.ts';
@@ -43,12 +45,13 @@ interface NameInPath {
 export function addPeopleRoutes(
   app: FastifyInstance,
   source: PeopleSource,
-  admin: Pick<AdminSource, 'logRequest'>,
+  admin: Pick<AdminSource, 'logRequest' | 'isCurrentWithin'>,
 ): void {
   const requests = new PeopleRequests(source, admin);
   addOperatorCommandRoutes(app, requests, source);
   addTeamInvitationRoute(app, requests, source);
   addSsoSecretRoute(app, requests);
+  addSsoOnlyRoute(app, requests, source, admin);
   addShortReads(app, source);
   addListRoutes(app, source);
   addAccountReads(app, source);
@@ -61,7 +64,7 @@ export const waysIn = async ({ registration, access, guests, provider }: PeopleV
   withoutPassword: await runView(access.withoutPassword()),
   ...(guests.count > 0 && {
     guests: {
-      providerAdmits: provider === null ? undefined : provider.only || 'everyone',
+      providerAdmits: provider === null || provider.only === '' ? undefined : chosenOnly(provider),
       needProvider: access.isSsoRequiredOfAll,
     },
   }),

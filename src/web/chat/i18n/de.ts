@@ -1183,6 +1183,7 @@ export const answers: Language['answers'] = {
   'mail-needs-sign-in': 'Um deine Mailadresse zu ändern, melde dich zuerst neu an.',
   'delete-needs-sign-in': 'Um dein Konto zu löschen, melde dich zuerst neu an.',
   'link-needs-sign-in': 'Ohne kürzliche Anmeldung lässt sich dieses Konto nicht verknüpfen. Bitte einen Betreiber, dessen E-Mail-Adresse festzulegen.',
+  'sso-creates-none': 'Single Sign-on legt hier noch keine Konten an. Registriere dich mit deinem Einladungslink oder bitte einen Betreiber, dich zuzulassen.',
   'no-sign-in': 'Diese Anmeldung ist schon beendet.',
   'sign-in-too-old': 'Deine Sitzung ist abgelaufen. Melde dich neu an.',
   'too-many-in-sections': 'Deine Abschnitte enthalten {limit} Gespräche. Entferne zuerst eines.',

@@ -1158,6 +1158,7 @@ export const answers = {
   'mail-needs-sign-in': 'To change your email address, sign in again first.',
   'delete-needs-sign-in': 'To delete your account, sign in again first.',
   'link-needs-sign-in': 'This account can’t be linked without a recent sign-in. Ask an operator to set its email address.',
+  'sso-creates-none': 'Single sign-on doesn’t create accounts here yet. Sign up with your invitation link, or ask an operator to admit you.',
   'no-sign-in': 'That sign-in has already ended.',
   'sign-in-too-old': 'Your session has expired. Sign in again.',
   'too-many-in-sections': 'Your sections have {limit} conversations. Remove one first.',

@@ -1183,6 +1183,7 @@ export const answers: Language['answers'] = {
   'mail-needs-sign-in': 'Para cambiar tu dirección de correo, vuelve a iniciar sesión primero.',
   'delete-needs-sign-in': 'Para eliminar tu cuenta, vuelve a iniciar sesión primero.',
   'link-needs-sign-in': 'Esta cuenta no se puede vincular sin un inicio de sesión reciente. Pide a un operador que le asigne tu dirección de correo.',
+  'sso-creates-none': 'El inicio de sesión único aún no crea cuentas aquí. Regístrate con tu enlace de invitación o pide a un operador que te admita.',
   'no-sign-in': 'Esa sesión ya ha terminado.',
   'sign-in-too-old': 'Tu sesión ha caducado. Vuelve a iniciar sesión.',
   'too-many-in-sections': 'Tus secciones tienen {limit} conversaciones. Quita una primero.',

@@ -1183,6 +1183,7 @@ export const answers: Language['answers'] = {
   'mail-needs-sign-in': 'Pour modifier votre adresse e-mail, reconnectez-vous d’abord.',
   'delete-needs-sign-in': 'Pour supprimer votre compte, reconnectez-vous d’abord.',
   'link-needs-sign-in': 'Ce compte ne peut pas être associé sans connexion récente. Demandez à un opérateur de définir son adresse e-mail.',
+  'sso-creates-none': 'L’authentification unique ne crée pas encore de comptes ici. Inscrivez-vous avec votre lien d’invitation, ou demandez à un opérateur de vous admettre.',
   'no-sign-in': 'Cette session est déjà terminée.',
   'sign-in-too-old': 'Votre session a expiré. Reconnectez-vous.',
   'too-many-in-sections': 'Vos sections contiennent {limit} conversations. Retirez-en une d’abord.',

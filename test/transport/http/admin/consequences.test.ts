@@ -32,11 +32,16 @@ describe('the reply to sso setup', () => {
     const { post } = startNode();
     expect(await post('/login', SETTINGS)).toMatch(/\nAdmitted: only users with the claim groups=staff.\n/);
 
-    const message = await post('/login', { issuer: SETTINGS.issuer, client: 'chat', name: 'Acme' });
+    const message = await post('/login', {
+      issuer: SETTINGS.issuer,
+      client: 'chat',
+      name: 'Acme',
+      only: 'everyone',
+    });
     expect(message.split('\n').slice(2)).toEqual([
-      expect.stringContaining('Admitted: EVERYONE'),
+      'Admitted: everyone with an account at https://old.example.',
       expect.stringContaining('The signature check of ID tokens is on'),
-      'Replaced --only: it was groups=staff, and is now not set.',
+      'Replaced --only: it was groups=staff, and is now everyone.',
       'Replaced --mail: it was trusted, and is now verified.',
       'Replaced --days: it was 5, and is now 30.',
       expect.stringContaining('Removed the client secret.'),
@@ -77,7 +82,7 @@ describe('expired accounts', () => {
     ['sso off', { issuer: 'off' }, ['lee', 'ann']],
     ['a new issuer', { ...SETTINGS, issuer: 'https://new.example' }, ['lee', 'ann']],
     ['a new client', { ...SETTINGS, client: 'other' }, ['lee', 'ann']],
-    ['another --only', { ...SETTINGS, only: '' }, ['lee', 'ann']],
+    ['another --only', { ...SETTINGS, only: 'everyone' }, ['lee', 'ann']],
     ['a larger --days', { ...SETTINGS, days: 30 }, ['lee']],
     ['a smaller --days', { ...SETTINGS, days: 1 }, []],
     ['a new name', { ...SETTINGS, name: 'Other' }, []],

@@ -27,7 +27,7 @@ async function invite(to: string, queueSpace = Infinity) {
         return 'sent';
       },
     },
-    { logRequest: () => undefined },
+    { logRequest: () => undefined, isCurrentWithin: async () => true },
   );
   app.decorateRequest('operator', 'root');
 

@@ -7,7 +7,7 @@ import { n1 } from '../../../chat/harness.ts';
 import { SEED, codeAt } from '../../../support/authenticator.ts';
 import { operatedChat } from './operated-chat.ts';
 
-const PROVIDER = { issuer: 'https://login.example.com', client: 'chat' };
+const PROVIDER = { issuer: 'https://login.example.com', client: 'chat', only: 'everyone' };
 
 /** ann has a second factor and an address, and ben only a password. */
 function startNode() {

@@ -155,7 +155,12 @@ describe('the reply to a deletion', () => {
 describe('the reply to turning single sign-on on again', () => {
   it('has the stored name of the provider', async () => {
     const { request } = startNode();
-    await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat', name: 'Acme' });
+    await request('POST', '/login', {
+      issuer: 'https://login.example.com',
+      client: 'chat',
+      only: 'everyone',
+      name: 'Acme',
+    });
     await request('POST', '/login', { issuer: 'off' });
     expect((await request('POST', '/login', { issuer: 'on' })).message).toContain('sign in with Acme now.');
   });
@@ -165,7 +170,11 @@ describe('GET /people/:name', () => {
   it('has the date of the last single sign-on, or null without one', async () => {
     const { chat, request, ann } = startNode();
     const date = '2026-03-04';
-    await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
+    await request('POST', '/login', {
+      issuer: 'https://login.example.com',
+      client: 'chat',
+      only: 'everyone',
+    });
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.parse(date) });
     chat.do(ann, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
 
@@ -179,7 +188,11 @@ describe('GET /people/:name', () => {
 describe('GET /login/unlinked', () => {
   async function startNodeWithSso() {
     const node = startNode();
-    await node.request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
+    await node.request('POST', '/login', {
+      issuer: 'https://login.example.com',
+      client: 'chat',
+      only: 'everyone',
+    });
     return node;
   }
 

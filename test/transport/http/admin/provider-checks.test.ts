@@ -6,7 +6,7 @@ import { NEWEST } from '../../../../src/chat/version-table.ts';
 import { SsoAndMail } from '../../../../src/node/sso-and-mail.ts';
 import { operatedChat } from './operated-chat.ts';
 
-const SETUP = { issuer: 'https://login.example', client: 'chat' };
+const SETUP = { issuer: 'https://login.example', client: 'chat', only: 'everyone' };
 
 function startNode({ chat, request } = operatedChat()) {
   const node = new SsoAndMail({
@@ -22,6 +22,7 @@ function startNode({ chat, request } = operatedChat()) {
     post: async (url: string, body: object): Promise<string> => (await request('POST', url, body)).message,
     provider: () => node.logins.provider,
     advice: () => node.advice(),
+    problems: () => node.check(''),
   };
 }
 
@@ -89,4 +90,15 @@ describe('sso factor', () => {
     expect(await post('/login/factor', { claim: 'amr=mfa' })).toContain('no provider is known');
     expect(await post('/login/signature', { check: 'on' })).toContain('no provider is known');
   });
+});
+
+it('has doctor name sso only until an operator has chosen whom single sign-on admits', async () => {
+  const older = operatedChat();
+  const defaults = { secret: '', name: 'Acme', only: '', mail: 'verified', days: 30 } as const;
+  older.operate({ kind: 'login', login: 'on', ...SETUP, ...defaults });
+
+  const { post, problems } = startNode(older);
+  expect((await problems()).join()).toContain('conclave sso only CLAIM=VALUE');
+  await post('/login/only', { only: 'everyone' });
+  expect((await problems()).join()).not.toContain('sso only');
 });

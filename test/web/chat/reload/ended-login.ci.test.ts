@@ -27,7 +27,7 @@ const PROVIDER: OperatorCommand = {
   client: 'conclave',
   secret: 'hush',
   name: 'Example Ltd',
-  only: '',
+  only: 'groups=chat',
   mail: 'verified',
   days: 1,
 };
