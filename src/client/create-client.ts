@@ -8,6 +8,8 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { existsSync, readFileSync } from 'node:fs';
 import { parseWhole } from '../base/whole-number.ts';
+import { REASON_PREFIX } from '../chat/text/refusals.ts';
+import { safeLine } from '../chat/text/visible-text.ts';
 import {
   ChatShell,
   runCallbacks,
@@ -325,16 +327,21 @@ export class NodeConnection implements Connection {
   }
 }
 
+const MAX_REFUSAL_BYTES = 512;
+
 /**
- * Explains a closed connection from its first bytes. A node greets every client, so a missing greeting means
- * the wrong port.
+ * Explains a closed connection from its first bytes. A node greets every client or says why it refuses it, so
+ * silence means the wrong port.
  */
 function explainClose(firstBytes: Uint8Array | null): string {
   if (firstBytes === null)
     return 'it closed the connection without a greeting; check that this is its client port';
-  return Buffer.from(firstBytes.subarray(0, 5)).toString('latin1') === 'HTTP/'
-    ? 'this is an HTTP port; use the client port'
-    : 'it closed the connection';
+
+  const [line = ''] = Buffer.from(firstBytes.subarray(0, MAX_REFUSAL_BYTES)).toString().split('\n');
+  if (line.startsWith('HTTP/')) return 'this is an HTTP port; use the client port';
+  if (line.startsWith(REASON_PREFIX.unavailable))
+    return safeLine(line.slice(REASON_PREFIX.unavailable.length));
+  return 'it closed the connection';
 }
 
 /**

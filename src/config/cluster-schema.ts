@@ -100,9 +100,11 @@ export const NodeSchema = z
           'The name of the node: 1 to 16 of the characters a-z, 0-9 and -. Its data is stored in the subfolder of dataDir with this name.',
         ),
       peer: addressText('host:port where the other nodes reach this one. The port must be fixed.'),
-      client: addressText('host:port for clients of the pipe protocol. Port 0 picks a free port.'),
+      client: addressText(
+        "host:port for clients of the pipe protocol. If the node has TLS ports, this one serves only the cluster's machines and trusted proxies. Port 0 picks a free port.",
+      ),
       http: addressText(
-        'host:port for HTTP: the web pages, /status, /healthz and /readyz. Port 0 picks a free port.',
+        "host:port for HTTP: the web pages, /status, /healthz and /readyz. If the node has TLS ports, only the cluster's machines and trusted proxies can chat here. Port 0 picks a free port.",
       ),
       publicUrl: originText(
         'The URL that browsers use if it differs from the http address, such as https://chat.example.com behind a proxy. Nodes can share one URL. Accounts created there need a password, unless openAccounts is everywhere. The cluster stores this at its first start; after that, use conclave settings.',

@@ -21,6 +21,7 @@ import type { PipeServer } from '../transport/pipe/pipe-server.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
 import type { SocketSlots } from '../transport/socket-slots.ts';
+import { hasTlsPort, type PlainPorts } from '../transport/plain-ports.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import { SECURED_SOCKET_CHANNEL } from '../secrets/cluster-keys.ts';
 import { addressesOf } from '../transport/peers/outgoing-connection.ts';
@@ -48,11 +49,12 @@ export async function listenForClients(
   pipe: PipeServer,
   address: Address,
   hosts: readonly string[],
+  plainPorts: PlainPorts,
 ): Promise<Address> {
   // Each host gets the port that the one before it has bound, which matters if the configured port is 0.
   let { port } = address;
   try {
-    for (const host of hosts) port = await pipe.listen(host, port);
+    for (const host of hosts) port = await pipe.listen(host, port, plainPorts);
   } catch (error) {
     throw error instanceof ListenError ? new ListenError(formatAddress(address), error.cause) : error;
   }
@@ -87,8 +89,7 @@ export async function openTlsListeners(
   const { settings, self, pipe, http, irc, handshakes, listenHosts } = parts;
   const { clientTls, https, ircTls } = self;
   const { tls = null } = settings.inForce;
-  const hasTlsPort = (clientTls ?? https ?? ircTls) !== undefined;
-  if (tls === null || !hasTlsPort) return [];
+  if (tls === null || !hasTlsPort(self)) return [];
 
   const certificate = watchCertificate(tls, parts);
   const listeners: TlsListener[] = [];

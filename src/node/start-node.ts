@@ -19,6 +19,7 @@ import type { NodeStatus } from '../status/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';
 import { RESETS_PATH } from '../transport/mail/pending-resets.ts';
 import { PeerLinks } from '../transport/peers/peer-links.ts';
+import { PlainPorts, hasTlsPort } from '../transport/plain-ports.ts';
 import { PLAIN } from '../secrets/cluster-keys.ts';
 import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
 import type { NodeMeters } from './monitoring/node-meters.ts';
@@ -44,6 +45,7 @@ import {
 } from '../raft/runtime/raft-folder.ts';
 import { sharePasswordHashing } from './peer-hashing.ts';
 import { OWN_CLOCKS, fileClockOf } from './clocks.ts';
+import { ClusterMachines } from './cluster-machines.ts';
 import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor } from './listeners.ts';
 import { SettingsFile } from './settings/settings-file.ts';
@@ -172,6 +174,7 @@ interface Startup {
 export interface AssembledNode extends Startup, Configuration, ClusterParts, FolderHelpers, NodeParts {
   /** Looks up the local addresses on which to listen for a configured address. */
   readonly listenHosts: (address: Address) => Promise<readonly string[]>;
+  readonly plainPorts: PlainPorts;
 }
 
 async function openServices(initialConfig: ClusterConfig, startup: Startup): Promise<RunningNode> {
@@ -185,8 +188,9 @@ async function openServices(initialConfig: ClusterConfig, startup: Startup): Pro
   // The client port opens first.
   const otherHosts = config.nodes.filter(({ id }) => id !== self).map(({ peer }) => peer.host);
   const listenHosts = listenHostsFor(otherHosts, logger);
+  const plainPorts = openPlainPorts(startup, config, replication);
   const clientHosts = await listenHosts(ownConfig.client);
-  const clientAddress = await listenForClients(replication.pipe, ownConfig.client, clientHosts);
+  const clientAddress = await listenForClients(replication.pipe, ownConfig.client, clientHosts, plainPorts);
 
   const parts: AssembledNode = {
     ...startup,
@@ -195,6 +199,7 @@ async function openServices(initialConfig: ClusterConfig, startup: Startup): Pro
     ...openFolderHelpers(startup, configuration, cluster),
     ...browserUrlsOf(self, config, replication),
     listenHosts,
+    plainPorts,
     operatorKeyOf: (account) => keys?.operatorKeyOf(account),
   };
   const servers = await openServers(parts);
@@ -372,6 +377,19 @@ function openFolderHelpers(
   resources.push(nightlyReports);
 
   return { folderKey, disk, backupNotes, nightlyReports, folderIsMountPoint: isMountPoint(folderPath) };
+}
+
+function openPlainPorts(
+  { ownConfig, resources }: Startup,
+  config: ClusterConfig,
+  { node }: Replication,
+): PlainPorts {
+  // A cluster without TLS treats all machines alike, and so needs no lookups.
+  const machines = new ClusterMachines(() =>
+    config.nodes.some(hasTlsPort) ? knownMembers(node.status().members, config) : [],
+  );
+  resources.push(machines);
+  return new PlainPorts(ownConfig, config, machines);
 }
 
 /** Returns the lookups of the nodes' URLs for browsers, which change with the members and the settings. */

@@ -142,6 +142,14 @@ it('ignores the retired keys, and passes them on to joining nodes', async () => 
   expect([(await request('/status', PROXIED)).status, await statusOverHttps('/status')]).toEqual([403, 403]);
 });
 
+it("gives the cluster page the public URLs if they lead straight to the nodes, as a container's do", async () => {
+  const publicUrl = `http://localhost:${ports.http}`;
+  await conclave({ folder }, 'settings', `publicUrl=${publicUrl}`);
+  await until('the page has the URL', async () =>
+    (await (await request('/cluster')).text()).includes(publicUrl),
+  );
+});
+
 it('doctor mentions sign-up at the public URL once an operator opens it', async () => {
   await conclave({ folder }, 'settings', 'publicUrl=https://chat.example.com');
   await conclave({ folder }, 'users', 'registration', 'open');

@@ -81,6 +81,11 @@ export class Host {
     return this.#open({ kind: 'listen', host: '0.0.0.0', port });
   }
 
+  /** Returns a connection that starts at this host, but is used in the test's process. */
+  connect(host: string, port: number): Promise<Socket> {
+    return this.#open({ kind: 'connect', host, port });
+  }
+
   /** Returns an HTTP agent whose connections start at this host. With `tls`, it encrypts all of them. */
   agent({ keepAlive, tls }: { readonly keepAlive?: boolean; readonly tls?: ConnectionOptions }): Agent {
     const createConnection = (

@@ -59,6 +59,8 @@ import {
 } from './web-sockets.ts';
 import { addWebRoutes, createSiteLoader } from './web-routes.ts';
 import { HIDDEN_REFUSAL, isFromOutside, isHidden } from './hidden-routes.ts';
+import { plainWebSocketRefusal, turnAwayPlainRequest } from './plain-requests.ts';
+import type { PlainPorts } from '../plain-ports.ts';
 import { handleExceptions } from './route-exceptions.ts';
 import { RequestExceptions } from '../request-exceptions.ts';
 
@@ -83,6 +85,8 @@ export interface HttpServerOptions {
   readonly directNodes?: () => readonly SiteNode[];
   /** Whether the routes in `hidden-routes.ts` are refused from outside. */
   readonly hidesCluster?: () => boolean;
+  /** Who may use this port without encryption. By default, everybody may. */
+  readonly plainPorts?: PlainPorts;
   /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
   readonly isSignUpPending?: () => boolean;
   /** Under `conclave up`, the command that restarts a node; otherwise null. */
@@ -222,7 +226,7 @@ function addWebSockets(
   options: HttpServerOptions,
   reach: () => 'loopback' | 'network',
 ): WebSocketQueues & { readonly eventSockets: EventSockets | undefined } {
-  const { pipe, irc, events, proxies } = options;
+  const { pipe, irc, events, proxies, plainPorts } = options;
   const addresses = new ClientAddresses(proxies);
 
   const handlers = new Map<string, SocketHandler>();
@@ -237,7 +241,8 @@ function addWebSockets(
     (request) =>
       options.hidesCluster?.() === true && isHidden(request)
         ? [403, HIDDEN_REFUSAL]
-        : gate.webSocketRefusal(request),
+        : (gate.webSocketRefusal(request) ??
+          (plainPorts ? plainWebSocketRefusal(plainPorts, request) : null)),
     handlers,
     addresses,
     options.exceptions,
@@ -408,6 +413,7 @@ function addRequestChecks(
 
     if (options.hidesCluster?.() === true && isHidden(request.raw, request.routeOptions.url))
       return reply.code(403).send({ code: 'not-allowed', message: HIDDEN_REFUSAL });
+    if (options.plainPorts && turnAwayPlainRequest(options.plainPorts, request, reply)) return reply;
 
     request.operator = guard.operatorName(request);
     return undefined;

@@ -13,7 +13,7 @@ import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { ProxyHandshakes, type ProxiedClient } from './proxy-protocol.ts';
 import { AddressQuotas } from './abuse-limits.ts';
-import { EVICTED, HIT_A_BUG, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
+import { EVICTED, HIT_A_BUG, NO_PROXY_HEADER, SHUTTING_DOWN, notEncrypted } from './failure-reasons.ts';
 
 /**
  * Admits new sockets. It finds the client behind a proxy, refuses connections above the limits, and registers
@@ -105,7 +105,10 @@ export class ConnectionLimits {
     const nowMs = context.clock.nowMs();
     const addressKey = rateLimitKey(address);
 
-    const refusal = this.#state === 'open' ? this.#takeSlot(addressKey, nowMs) : SHUTTING_DOWN;
+    const refusal =
+      this.#state === 'open'
+        ? (tlsRefusal(listener, context.options) ?? this.#takeSlot(addressKey, nowMs))
+        : SHUTTING_DOWN;
     if (refusal !== null) {
       if (refusal !== SHUTTING_DOWN) reports.connectionRefused(address, refusal, nowMs);
       this.#refuse(socket, refusal);
@@ -141,6 +144,13 @@ export class ConnectionLimits {
     this.#service.context.output.end(socket);
   }
 }
+
+/**
+ * Refuses a client that must use TLS. Where accounts need no password, it is admitted for the original
+ * protocol, and `validate` refuses its other requests.
+ */
+const tlsRefusal = ({ tlsAdvice }: PipeListener, { openAccounts }: PipeOptions): string | null =>
+  tlsAdvice === undefined || openAccounts === 'everywhere' ? null : notEncrypted(tlsAdvice);
 
 /**
  * Returns the framing and rate settings that all connections share. The getters always read the current

@@ -20,6 +20,7 @@ export const EVICTED =
   'all places are taken, and somebody else got yours because you have not logged in, connect again to go on';
 export const NO_PROXY_HEADER =
   'this address is that of a trusted proxy, which must begin with the PROXY protocol';
+export const notEncrypted = (tlsAdvice: string): string => `this port is not encrypted, ${tlsAdvice}`;
 export const tooManyAccounts = (limit: number): string => refusalText('too-many-accounts', { limit });
 export const HIT_A_BUG = 'this request hit a bug in Conclave, ask an operator to report it';
 export const SHUTTING_DOWN = 'this node is shutting down';

@@ -165,6 +165,10 @@ export interface PipeListener {
    * other nodes.
    */
   readonly by?: 'tls' | 'irc';
+  /** Marks a client of the plain TCP port that is not on one of the cluster's machines. */
+  readonly isRemote?: boolean;
+  /** Set if that client must use TLS, because this node has TLS ports. It says where to connect. */
+  readonly tlsAdvice?: string;
   /** Marks the node's own connection, which deletes the temporary accounts that IRC clients have left. */
   readonly isInternal?: boolean;
   /** The timeout for password checks on this listener, if it is longer than the command timeout. */

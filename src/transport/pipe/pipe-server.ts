@@ -10,6 +10,7 @@ import type { ConnectionMeter } from '../../base/meters.ts';
 import { formatAddress } from '../../config/address.ts';
 import { isLoopback } from '../../config/ip-address.ts';
 import { ListenError } from '../listen-error.ts';
+import type { PlainPorts } from '../plain-ports.ts';
 import { slotsFor } from './admission.ts';
 import { Arrivals } from './arrivals.ts';
 import { ClientSockets } from './client-sockets.ts';
@@ -123,12 +124,12 @@ export class PipeServer implements PipeOutput {
    * Listens, and returns the actual port (`port` may be 0). Rejects with a `ListenError` that names the
    * address.
    */
-  async listen(host: string, port: number): Promise<number> {
+  async listen(host: string, port: number, plainPorts?: PlainPorts): Promise<number> {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (tcp) =>
       this.accept({
         stream: tcp,
         tcp,
-        listener: listenerOf(server),
+        listener: { ...listenerOf(server), ...plainPorts?.describeClient(tcp) },
         remoteAddress: tcp.remoteAddress ?? 'unknown',
       }),
     );

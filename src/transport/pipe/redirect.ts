@@ -84,10 +84,13 @@ export class KnownNodes {
   /** The notice for the current nodes; null until they differ from the configured ones. */
   #notice: string | null = null;
   #tlsNotice: string;
+  /** The notice for remote clients without TLS. Undefined if no node would refuse them. */
+  #remoteNotice: string | undefined;
 
   constructor(configured: readonly ReachableNode[]) {
     this.#configuredNotice = nodesNotice(configured);
     this.#tlsNotice = tlsNotice(configured);
+    this.#remoteNotice = remoteNotice(configured);
   }
 
   /**
@@ -95,17 +98,20 @@ export class KnownNodes {
    * `helloCode` is the reply code of its `hello`. A client may know only one address, so it always gets the
    * list if it uses TLS, or if this node cannot serve it.
    */
-  noticeFor({ by }: PipeListener, helloCode = 'ok'): string | null {
+  noticeFor({ by, isRemote }: PipeListener, helloCode = 'ok'): string | null {
     if (by === 'tls') return this.#tlsNotice;
-    if (this.#notice !== null) return this.#notice;
-
     const isTurnedAway = helloCode === 'unavailable';
-    return isTurnedAway && this.#configuredNotice !== EMPTY_NOTICE ? this.#configuredNotice : null;
+    if (this.#notice === null && !isTurnedAway) return null;
+
+    const notice =
+      (isRemote === true ? this.#remoteNotice : undefined) ?? this.#notice ?? this.#configuredNotice;
+    return notice === EMPTY_NOTICE ? null : notice;
   }
 
   /** Sets the current nodes. Returns whether clients must be notified. */
   change(nodes: readonly ReachableNode[]): 'news' | 'nothing-new' {
     this.#tlsNotice = tlsNotice(nodes);
+    this.#remoteNotice = remoteNotice(nodes);
     const notice = nodesNotice(nodes.filter(({ client }) => client !== ''));
     const previousNotice = this.#notice ?? this.#configuredNotice;
     if (notice === previousNotice) return 'nothing-new';
@@ -115,6 +121,14 @@ export class KnownNodes {
 }
 
 const EMPTY_NOTICE = nodesNotice([]);
+
+/** A node with TLS refuses remote clients on its plain port, so they must not be sent there. */
+function remoteNotice(nodes: readonly ReachableNode[]): string | undefined {
+  const withoutTls = nodes.filter(({ clientTls = '' }) => clientTls === '');
+  return withoutTls.length === nodes.length
+    ? undefined
+    : nodesNotice(withoutTls.filter(({ client }) => client !== ''));
+}
 
 const tlsNotice = (nodes: readonly ReachableNode[]): string =>
   nodesNotice(

@@ -33,8 +33,8 @@ describe('conclave doctor', () => {
     { clientTls: 'chat:4' },
     { ircTls: 'chat:4' },
     { clientTls: 'chat:4', https: 'chat:5', publicUrl: 'http://chat' },
-  ])('reports unencrypted files with %j', (changes) => {
-    expect(findings(changes)).toEqual([expect.stringMatching(/^n1: .* files travel unencrypted/)]);
+  ])('reports a URL that refuses other machines with %j', (changes) => {
+    expect(findings(changes)).toEqual([expect.stringMatching(/^n1: .* is not HTTPS/)]);
   });
 
   it.each([{ https: 'chat:5' }, { publicUrl: 'https://chat' }])('accepts TLS clients with %j', (changes) => {

@@ -15,6 +15,20 @@ const plainListener = { reach: 'network', framing: 'guess' } as const;
 const n4 = { id: 'n4', client: '[::1]:6671' };
 
 describe('KnownNodes', () => {
+  it('sends a remote client without TLS only to nodes that have no TLS port', () => {
+    const plain = { id: 'n1', client: '192.0.2.1:6666' };
+    const secure = { id: 'n2', client: '192.0.2.2:6666', clientTls: '192.0.2.2:6696' };
+    const local = { reach: 'network', framing: 'guess' } as const;
+    const remote = { ...local, isRemote: true };
+
+    const mixed = new KnownNodes([plain, secure]);
+    expect(mixed.noticeFor(local, 'unavailable')).toContain(secure.client);
+    expect(mixed.noticeFor(remote, 'unavailable')).toBe(
+      new KnownNodes([plain]).noticeFor(local, 'unavailable'),
+    );
+    expect(new KnownNodes([secure]).noticeFor(remote, 'unavailable')).toBeNull();
+  });
+
   it('has no notice while the nodes are those of the configuration', () => {
     const knownNodes = new KnownNodes([n1]);
     expect(knownNodes.change([n1])).toBe('nothing-new');
