@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
@@ -89,7 +90,7 @@ async function injectFault(system: ClusterSystem, { meter }: Prober, blow: Fault
   const leader = node === undefined ? undefined : system.cluster.process(node.id);
   if (node === undefined || leader === undefined) throw new Error('there is no leader to strike');
   meter.markFault(performance.now());
-  if (blow === 'transfer') await handOver(node);
+  if (blow === 'transfer') await handOver(system, node);
   else if (blow !== 'none') leader.signal(SIGNALS[blow]);
   const untilMs = performance.now() + GIVE_UP_MS;
   while (meter.firstAfterMs === null && performance.now() < untilMs) await sleep(5);
@@ -104,12 +105,10 @@ async function injectFault(system: ClusterSystem, { meter }: Prober, blow: Fault
   return longestMs;
 }
 
-async function handOver({ http }: NodeConfig): Promise<void> {
-  const { code, message } = await sendAdminRequest(formatAddress(http), {
-    method: 'POST',
-    path: '/transfer',
-    body: { to: null },
-  });
+async function handOver({ config }: ClusterSystem, { http }: NodeConfig): Promise<void> {
+  const request = { method: 'POST', path: '/transfer', body: { to: null } } as const;
+  const credentials = operatorCredentials({ config: config.file });
+  const { code, message } = await sendAdminRequest(formatAddress(http), request, credentials);
   if (code !== 'done') throw new Error(`the leader did not hand over: ${message}`);
 }
 

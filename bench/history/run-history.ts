@@ -3,10 +3,12 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
+import { queryNode, checkReady, requestHttp } from '../../src/cli/api/query-node.ts';
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import type { NodeConfig } from '../../src/config/cluster-config.ts';
+import type { ClusterConfig, NodeConfig } from '../../src/config/cluster-config.ts';
+import { PLAIN } from '../../src/secrets/cluster-keys.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
 import type { Circumstances } from '../circumstances.ts';
 import { THIS_CLONE, assertBuilt } from '../releases/release.ts';
@@ -80,7 +82,7 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
       until(async () => (await statusOf(n1))?.history?.unpreparedBytes === 0),
     );
     await useFirstLine(n1, (search) => measure('search', search));
-    await measure('snapshot', () => takeSnapshot(n1));
+    await measure('snapshot', () => takeSnapshot(config, n1));
     const backup = join(folder.path, 'backup');
     await useFirstLine(n1);
     await measure('backup', () =>
@@ -93,7 +95,8 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
     if ((status?.messages ?? 0) < lines) throw new Error(`only ${status?.messages} lines are stored`);
     await measure('a node joins', () => start(n2));
     await useFirstLine(n2);
-    await until(async () => (await statusOf(n1))?.stateHash === (await statusOf(n2))?.stateHash);
+    const keys = operatorCredentials({ config: config.file });
+    await until(async () => (await statusOf(n1, keys))?.stateHash === (await statusOf(n2, keys))?.stateHash);
     return result;
   } finally {
     cluster.kill();
@@ -109,10 +112,14 @@ export function limitHeapOfNodes(lines: number): number {
   return heapMB;
 }
 
-export async function takeSnapshot(node: NodeConfig): Promise<void> {
+export async function takeSnapshot({ file }: ClusterConfig, node: NodeConfig): Promise<void> {
   const { appliedIndex = 0 } = (await statusOf(node)) ?? {};
-  const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' };
-  await fetch(`http://${formatAddress(node.http)}/snapshot`, post);
+  const credentials = operatorCredentials({ config: file });
+  await requestHttp(formatAddress(node.http), '/snapshot', {
+    method: 'POST',
+    timeoutMs: WITHIN_MS,
+    credentials,
+  });
 
   // On a slow machine, the request times out while the node goes on writing.
   const signal = AbortSignal.timeout(WITHIN_MS);
@@ -120,8 +127,8 @@ export async function takeSnapshot(node: NodeConfig): Promise<void> {
     await sleep(100, undefined, { signal });
 }
 
-export async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
-  const answer = await queryNode(id, http);
+export async function statusOf({ id, http }: NodeConfig, credentials = PLAIN): Promise<NodeStatus | null> {
+  const answer = await queryNode(id, http, credentials);
   return answer.kind === 'up' ? answer.status : null;
 }
 

@@ -70,7 +70,7 @@ async function measureNode({ name, program }: Release, { config, path }: BenchFo
     'its background work': () => untilPrepared(node, signal),
     'the first Activity': () => loadActivity(node),
     'a search': () => useFirstLine(node, (search) => search()),
-    'a snapshot': () => takeSnapshot(node),
+    'a snapshot': () => takeSnapshot(config, node),
     'a backup': () => promisify(execFile)(process.execPath, [program, 'backup', backup], { cwd: path }),
   };
   try {

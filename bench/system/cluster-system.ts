@@ -1,4 +1,5 @@
 import { ChatLoad } from '../../src/cli/local/chat-load.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { queryNode } from '../../src/cli/api/query-node.ts';
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts';
 import { NODE_FLAGS } from '../../src/cli/node/node-flags.ts';
@@ -123,8 +124,10 @@ export class ClusterSystem implements System {
    * their states differ.
    */
   async stored(): Promise<number> {
+    // Only operators see a node's hash.
+    const keys = operatorCredentials({ config: this.config.file });
     for (;;) {
-      const answers = await Promise.all(this.config.nodes.map(({ id, http }) => queryNode(id, http)));
+      const answers = await Promise.all(this.config.nodes.map(({ id, http }) => queryNode(id, http, keys)));
       const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
       const [first] = up;
       if (

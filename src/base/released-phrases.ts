@@ -7,8 +7,6 @@
 export const KEYS_STILL_IN_USE = 'The previous keys are still in use';
 /** In a node's warning that it cannot load its certificate. */
 export const CERTIFICATE_STILL_IN_USE = 'previous certificate is still in use';
-/** In a node's warning that its cluster has no secret. */
-export const NEW_SECRET_COMMAND = 'conclave secret new';
 
 /** These follow a node's ID in a peer's refusal of its connection. */
 export const OF_ANOTHER_CLUSTER = 'belongs to another cluster';

@@ -148,6 +148,7 @@ function addDiagnosisCommands(program: Command, finish: Finish): void {
     .command('status')
     .description('show the state of every node; exits with 0 if the cluster accepts messages')
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .option('--json', 'print the full status of every node as JSON')
     .action(async (options: StatusOptions) =>
@@ -158,6 +159,7 @@ function addDiagnosisCommands(program: Command, finish: Finish): void {
     .command('doctor')
     .description('check the configuration and all nodes, and suggest fixes; exits with 0 if none are needed')
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .option('--mail-to <address>', 'have each node send a test email to this address')
     .addOption(
@@ -200,6 +202,7 @@ function addClusterCommands(program: Command, finish: Finish): void {
     .description('transfer leadership to another node')
     .argument('[id]', 'the new leader (default: any node that is up to date)')
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (id: string | undefined, options: ClusterOptions) =>
       finish((await import('./admin/change-cluster.ts')).transferCommand(id, options)),
@@ -213,6 +216,7 @@ function addClusterCommands(program: Command, finish: Finish): void {
       new Option('--resume', 'end the hold; the switch is then at least a day away').conflicts('hold'),
     )
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (options: UpgradeOptions) =>
       finish((await import('./admin/change-cluster.ts')).upgradeCommand(options)),
@@ -232,6 +236,7 @@ function addClusterCommands(program: Command, finish: Finish): void {
     .description('take a snapshot, which speeds up the next start')
     .argument('[ids...]', 'the nodes (default: all)')
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (ids: string[], options: ClusterOptions) =>
       finish((await import('./admin/change-cluster.ts')).snapshotCommand(ids, options)),
@@ -245,6 +250,7 @@ function addClusterCommands(program: Command, finish: Finish): void {
       'NAME=VALUE pairs, such as historyDays=30 or history=keep; omit them to show all limits',
     )
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .option('--dry-run', 'check the changes and print what they would delete, but change nothing')
     .option('--yes', 'do not ask before lowering a limit that deletes messages or files')
@@ -315,11 +321,10 @@ function addMembers(program: Command, finish: Finish): void {
     .command('members')
     .description('list, add, remove or replace the nodes of the cluster')
     .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .option('--json', 'print the list as JSON');
 
-  // Each subcommand repeats these options, because its help lists only its own.
-  const withCluster = (command: Command): Command => command.option(...CONFIG_OPTION).option(...ASK_OPTION);
   members
     .command('list', { isDefault: true })
     .description('list the nodes (default)')
@@ -334,8 +339,9 @@ function addMembers(program: Command, finish: Finish): void {
       return finish((await import('./admin/change-cluster.ts')).listMembers(command.optsWithGlobals()));
     });
 
+  // Each subcommand repeats those options, because its help lists only its own.
   const withAddresses = (command: Command): Command =>
-    withCluster(command)
+    withAdminOptions(command)
       .option('--peer <address>', 'host:port for other nodes (default: from the configuration)')
       .option('--client <address>', 'host:port for clients')
       .option('--http <address>', 'host:port for HTTP');
@@ -348,7 +354,7 @@ function addMembers(program: Command, finish: Finish): void {
     finish((await import('./admin/change-members.ts')).addMember(id, command.optsWithGlobals())),
   );
 
-  withCluster(members.command('remove'))
+  withAdminOptions(members.command('remove'))
     .description('remove a node permanently, once the remaining nodes have its files')
     .argument('<id>', 'the id of the node')
     .action(async (id: string, _options: unknown, command: Command) =>

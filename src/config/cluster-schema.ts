@@ -25,7 +25,7 @@ const optionalPath = (description: string) =>
 export const SecretFileSchema = withScope(
   'restart',
   optionalPath(
-    'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from the configuration file. New contents apply immediately, and a new path after a restart.',
+    'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. Without it, all addresses must be on loopback, and there can be no publicUrl. A relative path starts from the configuration file. New contents apply immediately, and a new path after a restart.',
   ),
 );
 

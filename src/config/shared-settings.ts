@@ -19,6 +19,7 @@ import { settingsWithScope, valueIn, withValues, type DeclaredSetting } from './
 import { FILE_ACCESS, FileAccessSchema } from './file-access.ts';
 import { LimitsSchema, wholeNumber } from './limits-schema.ts';
 import { LoginDaysSchema, SecondFactorSchema } from './login-settings.ts';
+import { isPublicUrlSetting, isTrial, whySecretIsNeeded } from './trial.ts';
 import { LOGIN_DAYS } from '../chat/state/login-lifetime.ts';
 import { SECOND_FACTOR } from '../chat/state/second-factors.ts';
 
@@ -165,8 +166,10 @@ export const nonDefaultSharedValues = (config: ClusterConfig): SharedValues =>
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
   const nonDefaults = nonDefaultSharedValues(config);
 
-  const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
-  const replacedUrls = Object.keys(nonDefaults).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+  // A trial's nodes would not start with a URL. A file that needs a secret anyway keeps the backup's.
+  const staysTrial = isTrial(config) && whySecretIsNeeded(config) === null;
+  const replacesUrls = staysTrial || Object.keys(nonDefaults).some(isPublicUrlSetting);
+  const replacedUrls = replacesUrls ? Object.keys(stored).filter(isPublicUrlSetting) : [];
 
   // The file may spell out a default, such as `"openAccounts": "loopback"` where the backup has `nowhere`.
   // That must win too. `ignoredSettings` lists such defaults, along with all of `nonDefaults`. So reset all

@@ -8,8 +8,6 @@ import { createHmac } from 'node:crypto';
 import type { Logger } from 'pino';
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
-import { isLoopback } from '../config/ip-address.ts';
 import { WatchedFiles, replaceFile } from '../disk/durable-files.ts';
 import {
   derive,
@@ -112,30 +110,6 @@ export class NodeKeys {
     alarms.setFileAlarm(this.#file, permissionWarning(this.#file));
   }
 }
-
-/**
- * Loads a node's keys. Without a configured secret it returns null, and raises a warning if other machines
- * can reach the cluster.
- * @throws {ConfigError}
- */
-export function openNodeKeys(config: ClusterConfig, logger: Logger, alarms: Alarms): NodeKeys | null {
-  const { secretFile = null } = config;
-  if (secretFile !== null) return new NodeKeys(secretFile, logger, alarms);
-  warnIfOpen(config, alarms);
-  return null;
-}
-
-/** Updates the warning for a cluster without a secret. Call it again after a configuration change. */
-export function warnIfOpen({ nodes }: Pick<ClusterConfig, 'nodes'>, alarms: Alarms): void {
-  alarms.withoutSecret(nodes.some(isReachableFromOutside));
-}
-
-const isReachableFromOutside = ({ peer, client, http, clientTls, https, publicUrl }: NodeConfig): boolean =>
-  publicUrl !== undefined ||
-  [peer, client, http, clientTls, https].some(
-    (address) =>
-      address !== undefined && address.host.toLowerCase() !== 'localhost' && !isLoopback(address.host),
-  );
 
 const peerCredentialsOf = ({ secrets, plainPeers }: ClusterKeys): readonly Credentials[] =>
   credentialsFor(secrets.map(peerKey), plainPeers);

@@ -26,7 +26,7 @@ import type { NodeMeters } from './monitoring/node-meters.ts';
 import { BackupNotes } from './backups/backup-notes.ts';
 import { isMountPoint } from '../disk/mount-point.ts';
 import { NightlyReportWatch } from './backups/nightly-report.ts';
-import { FolderKey, openNodeKeys, warnIfOpen, type NodeKeys } from './node-keys.ts';
+import { FolderKey, NodeKeys } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
 import { peerReach } from './peer-reach.ts';
 import {
@@ -53,6 +53,7 @@ import { SharedSettings } from './settings/shared-settings.ts';
 import type { Release } from './release.ts';
 import type { NodeParts } from './route-sources.ts';
 import { openServers } from './start-servers.ts';
+import { watchTrial } from './trial-watch.ts';
 import { copyBeforeUpgrade } from './upgrade-copy.ts';
 
 interface StartNodeOptions {
@@ -244,7 +245,7 @@ function openConfiguration(initialConfig: ClusterConfig, startup: Startup): Conf
   const sharedSettings = new SharedSettings({ node: self, folder: folderPath, file: settings, logger });
   const config = settings.inForce;
 
-  const keys = openNodeKeys(config, logger, alarms);
+  const keys = config.secretFile ? new NodeKeys(config.secretFile, logger, alarms) : null;
   if (keys !== null) resources.push(keys);
 
   const maxOpenFiles = openFilesLimit();
@@ -255,7 +256,6 @@ function openConfiguration(initialConfig: ClusterConfig, startup: Startup): Conf
   settings.whenChanged((changedKeys) => {
     if (changedKeys.has('limits.connections')) warnAboutFileLimit(logger, config, connectionLimits());
     if (changedKeys.has('strangers.httpProxies')) alarms.proxiesChanged();
-    if (keys === null) warnIfOpen(config, alarms);
   });
 
   return { settings, sharedSettings, config, keys, maxOpenFiles, connectionLimits };
@@ -339,6 +339,7 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
     maxConnections: () => connectionLimits().clients,
   });
   resources.push(replication);
+  if (keys === null) resources.push(watchTrial(config, replication, halt));
 
   // Nodes also share password hashing and requests for password resets.
   sharePasswordHashing(self, replication, files);

@@ -12,7 +12,6 @@ describe('phrases that pass between releases', () => {
     expect({ ...phrases, DO_NOT_RESTART, LAST_COPY, unavailable: REASON_PREFIX.unavailable }).toEqual({
       KEYS_STILL_IN_USE: 'The previous keys are still in use',
       CERTIFICATE_STILL_IN_USE: 'previous certificate is still in use',
-      NEW_SECRET_COMMAND: 'conclave secret new',
       OF_ANOTHER_CLUSTER: 'belongs to another cluster',
       NOT_CONFIGURED: 'is not among the configured nodes',
       NOT_A_MEMBER: 'is not a member of this cluster',

@@ -74,21 +74,3 @@ it("conclave init leaves a trial cluster's data alone, and uses a folder of its 
   expect(stdout).toContain(`cd ${realpathSync(folder)}/cluster && ${BIN} node n2   # on 192.0.2.12\n`);
   expect(statSync(join(folder, 'cluster/cluster.secret.json')).mode & 0o777).toBe(0o600);
 });
-
-it('a node warns if it has no secret and a peer is on another machine', async () => {
-  const freePorts = (await ports.take(4)).values();
-  const nextAddress = (host: string): string => `${host}:${freePorts.next().value}`;
-  const nodes = [
-    {
-      id: 'n1',
-      peer: nextAddress('127.0.0.1'),
-      client: nextAddress('127.0.0.1'),
-      http: nextAddress('127.0.0.1'),
-    },
-    // The node treats this name as remote, but names under `.localhost` resolve to this machine.
-    { id: 'n2', peer: nextAddress('n2.localhost'), client: 'n2.localhost:1', http: 'n2.localhost:2' },
-  ];
-  writeFileSync(join(folder, 'cluster.config.json'), JSON.stringify({ nodes }));
-  node.command = new Command(['node', 'n1'], folder);
-  await node.command.untilPrinted(/has no secret\. .* \S+conclave\.js secret new/);
-});

@@ -29,8 +29,8 @@ afterAll(async () => {
   await cluster?.remove();
 });
 
-const request = (id: string, path: string, options: RequestInit = {}): Promise<Response> =>
-  fetch(`http://${formatAddress(cluster.node(id).http)}${path}`, options);
+const request = (id: string, path: string): Promise<Response> =>
+  fetch(`http://${formatAddress(cluster.node(id).http)}${path}`);
 
 const scrape = async (id: string): Promise<string> => {
   const reply = await request(id, '/metrics');
@@ -48,7 +48,7 @@ const metricValue = (text: string, name: string): number =>
 
 describe('GET /metrics', () => {
   it('lists every metric once the node has a certificate and a snapshot', async () => {
-    expect((await request('n1', '/snapshot', { method: 'POST' })).status).toBe(200);
+    await conclave(cluster, 'snapshot', 'n1');
     const reply = await request('n1', '/metrics');
     expect([reply.status, reply.headers.get('content-type')]).toEqual([
       200,

@@ -10,6 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { BIN, Command } from '../support/command.ts';
@@ -142,8 +143,12 @@ describe('removing a node with files', () => {
     });
 
     const refusal = await until('the route refuses with the count', async () => {
-      const response = await fetch(`http://${formatAddress(n2.http)}/members/n1`, { method: 'DELETE' });
-      const reply = { status: response.status, ...((await response.json()) as { message: string }) };
+      const response = await requestHttp(formatAddress(n2.http), '/members/n1', {
+        method: 'DELETE',
+        timeoutMs: 60_000,
+        credentials: cluster.credentials,
+      });
+      const reply = { status: response.status, ...(response.json() as { message: string }) };
       return /\d files must first be copied/.test(reply.message) && reply;
     });
     expect(refusal).toMatchObject({ status: 409, notYet: true });
@@ -184,12 +189,13 @@ describe('a cluster of seven nodes', () => {
     const post = async (path: string, id: string): Promise<string> => {
       const node = await ExtraNode.prepare(cluster, id);
       const [peer, client, http] = [node.peer, node.client, node.http].map(formatAddress);
-      const response = await fetch(`http://${formatAddress(cluster.node('n1').http)}${path}`, {
+      const response = await requestHttp(formatAddress(cluster.node('n1').http), path, {
         method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify({ id, peer, client, http }),
+        body: { id, peer, client, http },
+        timeoutMs: 60_000,
+        credentials: cluster.credentials,
       });
-      return response.text();
+      return JSON.stringify(response.json());
     };
     for (let number = 2; number <= 7; number += 1)
       expect(await post('/members', `n${number}`)).toContain('"done"');

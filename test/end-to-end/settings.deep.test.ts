@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendOperatorCommand } from '../../src/cli/admin/people.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
@@ -27,7 +28,7 @@ let originalConfig: Settings;
 /** Starts a node for the enclosing `describe`. */
 function useNode(): void {
   beforeAll(async () => {
-    cluster = await RealCluster.launch({ nodes: 1 });
+    cluster = await RealCluster.launch({ nodes: 1, secret: newSecret() });
     await until('the cluster stores the shared settings', async () =>
       (await conclave.attempt(cluster, 'settings')).stdout.includes('publicUrl='),
     );

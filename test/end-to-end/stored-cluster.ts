@@ -65,6 +65,7 @@ export async function transferLeadership(cluster: RealCluster, to: string): Prom
         method: 'POST',
         body: { to },
         timeoutMs: 10_000,
+        credentials: cluster.credentials,
       }).catch(() => undefined);
     return false;
   });

@@ -20,14 +20,17 @@ import { SETTLING_MS } from '../../src/chat/lasting-offset.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
 import { webhookShareOf } from '../../src/chat/state/shares.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
+import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
+import { formatAddress } from '../../src/config/address.ts';
 import { siteOf, type StoredCluster } from './stored-cluster.ts';
 
 /** The name and code of the webhook in #hall, in the data of releases that have webhooks. */
 const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
 
 export async function takeSnapshot(cluster: RealCluster, id: string): Promise<void> {
-  const response = await fetch(`${siteOf(cluster, id)}/snapshot`, { method: 'POST' });
-  expect(response.status, await response.text()).toBe(200);
+  const request = { method: 'POST', path: '/snapshot' } as const;
+  const reply = await sendAdminRequest(formatAddress(cluster.node(id).http), request, cluster.credentials);
+  expect(reply.code, reply.message).toBe('done');
 }
 
 /**

@@ -3,6 +3,14 @@ import { join } from 'node:path';
 import { setImmediate as aTurn } from 'node:timers/promises';
 import pino from 'pino';
 import { beforeEach, expect, it } from 'vitest';
+import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
+import {
+  FOLDER_HOST,
+  credentialsFor,
+  folderKeyFile,
+  readFolderKey,
+  secretReaderKey,
+} from '../../src/secrets/cluster-keys.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { TEMP_SUFFIX } from '../../src/disk/durable-files.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
@@ -35,9 +43,14 @@ async function start() {
 
 it('startNode rejects on a disk write error during startup, and throws nothing afterwards', async () => {
   const node = await start();
-  const snapshotUrl = `http://127.0.0.1:${node.addresses.http.port}/snapshot`;
+  const folderSecret = readFolderKey(folderKeyFile(join(folder, n1)))!;
+  const credentials = credentialsFor([secretReaderKey(folderSecret, n1, FOLDER_HOST)], 'refused');
   await until('the node has taken a snapshot', async () => {
-    await fetch(snapshotUrl, { method: 'POST' });
+    await sendAdminRequest(
+      `127.0.0.1:${node.addresses.http.port}`,
+      { method: 'POST', path: '/snapshot' },
+      credentials,
+    );
     return node.status().snapshot !== null;
   });
   await node.stop();

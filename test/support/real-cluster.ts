@@ -2,12 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NEWEST } from '../../src/chat/version-table.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
 import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local/local-cluster.ts';
 import { NODE_FLAGS } from '../../src/cli/node/node-flags.ts';
 import type { ClientNode } from '../../src/client/client-types.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../src/config/cluster-config.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
+import { newSecret, type Credentials } from '../../src/secrets/cluster-keys.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
 import { buildProgram, withNextRules } from './build-program.ts';
@@ -47,7 +49,7 @@ export interface RealClusterOptions {
   readonly storage?: Readonly<Record<string, number>>;
   /** If set, the nodes also listen for TLS, with this certificate. */
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
-  /** The cluster secret, which authenticates nodes and operators. */
+  /** The cluster secret. With `host` or `publicUrl`, which need one, the default is a random secret. */
   readonly secret?: string;
   /** With a secret, the file chooses open sign-up, unless this omits the key. */
   readonly signUp?: 'unset';
@@ -107,9 +109,9 @@ export class RealCluster {
       strangers,
       storage = {},
       tls,
-      secret,
       irc = false,
       publicUrl,
+      secret = (publicUrl ?? options.host) === undefined ? undefined : newSecret(),
     } = options;
     const reserved = new ReservedPorts();
     const portsPerNode = PLAIN_PORTS + (tls === undefined ? 0 : TLS_PORTS) + (irc ? 1 : 0);
@@ -275,10 +277,15 @@ export class RealCluster {
     });
   }
 
+  /** The keys of an operator on this machine. */
+  get credentials(): readonly Credentials[] {
+    return operatorCredentials({ config: this.config.file });
+  }
+
   /** Returns undefined if the node does not respond. */
-  async status(id: string): Promise<NodeStatus | undefined> {
+  async status(id: string, credentials?: readonly Credentials[]): Promise<NodeStatus | undefined> {
     const node = this.node(id);
-    const answer = await queryNode(node.id, node.http);
+    const answer = await queryNode(node.id, node.http, credentials);
     return answer.kind === 'up' ? answer.status : undefined;
   }
 
@@ -303,7 +310,7 @@ export class RealCluster {
   /** Waits until all nodes have applied the same index; resolves with their state hashes at it. */
   hashesAtOneIndex(): Promise<readonly string[]> {
     return until('all nodes have applied as much', async () => {
-      const statuses = await Promise.all(this.ids.map((id) => this.status(id)));
+      const statuses = await Promise.all(this.ids.map((id) => this.status(id, this.credentials)));
       const indexes = new Set(statuses.map((status) => status?.appliedIndex));
       return indexes.size === 1 && !indexes.has(undefined)
         ? statuses.map((status) => status?.stateHash ?? '')

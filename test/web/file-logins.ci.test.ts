@@ -55,7 +55,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
   }
 
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium()]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ secret: 's'.repeat(43) }), startChromium()]);
     await conclave(cluster, 'settings', ...cluster.ids.map((id) => `${id}.publicUrl=${siteOf(id)}`));
     for (const id of cluster.ids)
       await until(`${id} uses its URL`, async () => {

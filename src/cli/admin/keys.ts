@@ -202,7 +202,7 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
         copyCommands(nodes, [config.file, file]),
       ],
       [
-        'Restart the nodes one at a time, and wait until each is a follower again. status shows the commands:',
+        'Start any stopped node. Restart the others one at a time, and wait until each is a follower again. status shows the commands:',
         ['npx --no conclave status'],
       ],
       ['Once all nodes have restarted, require encrypted connections:', ['npx --no conclave secret finish']],

@@ -13,6 +13,7 @@ import { RecentLog } from '../../node/monitoring/recent-log.ts';
 import { THIS_RELEASE, type Release } from '../../node/release.ts';
 import type { RunningNode } from '../../node/start-node.ts';
 import { signUpVariableFault } from '../../config/sign-up-variable.ts';
+import { SecretNeededError } from '../../config/trial.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, printError, explainError, locationArguments } from '../output.ts';
 import { STOP_TIMEOUT_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
@@ -181,8 +182,10 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
     const error = await running.failed;
     const failure = explainBug(error, context.node.id, context.location) ?? error;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
-    await reportFailure(failure.message, EXIT.failed, parent);
-    return EXIT.failed;
+    // A supervisor's restart does not bring a secret.
+    const exitCode = error instanceof SecretNeededError ? EXIT.unusable : EXIT.failed;
+    await reportFailure(failure.message, exitCode, parent);
+    return exitCode;
   };
 
   const stopped = new Promise<number>((resolve, reject) => {

@@ -30,7 +30,7 @@ import { formatAddress, isWildcardHost } from '../../config/address.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import { ListenError } from '../../transport/listen-error.ts';
 import { queryNode } from '../api/query-node.ts';
-import { tryToListen } from '../../node/settings/start-check.ts';
+import { requireSecretOrTrial, tryToListen } from '../../node/settings/start-check.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { refuseUnfinished, releaseDrafts } from './folder-draft.ts';
 
@@ -134,12 +134,15 @@ export function checkedNodeId(id: string): string {
 }
 
 /**
- * Checks that these nodes can start here, with usable data folders and free ports.
+ * Checks that these nodes can start here, with a secret if they need one, usable data folders and free ports.
  * @throws {ConfigError} with the file and the key; {CliError} for a bad option of a node that is not
  *   configured yet, or if the nodes already run.
  */
 export async function preflight(config: ClusterConfig, nodes: readonly NodeConfig[]): Promise<void> {
   for (const node of nodes) {
+    // A joining node is not in the configuration yet.
+    requireSecretOrTrial({ ...config, nodes: [node, ...config.nodes] }, node.id);
+
     const folder = nodeDataDir(config, node.id);
     checkDataFolder(config, folder);
     refuseUnfinished(folder);

@@ -1,32 +1,39 @@
 /*
- * Finds out whether a node would start again. The node knows best, because it has its own permissions and
- * knows which ports are its own. If it does not respond, this process tests the files.
+ * Finds out whether a node would start again, in two ways. The node has its own permissions, and knows which
+ * ports are its own. But after an upgrade it still runs the old release, so only this process knows what the
+ * installed one requires.
  */
 
 import { CERTIFICATE_STILL_IN_USE, KEYS_STILL_IN_USE } from '../../base/released-phrases.ts';
 import { loadLeniently, readSaved } from '../../config/last-valid.ts';
 import { configFilePath } from '../../config/load-config.ts';
-import { DO_NOT_RESTART, failedStartAlarm, restartAlarm } from '../../node/settings/start-check.ts';
-import type { Credentials } from '../../secrets/cluster-keys.ts';
+import { isTrial } from '../../config/trial.ts';
+import {
+  DO_NOT_RESTART,
+  failedStartAlarm,
+  requireSecretOrTrial,
+  restartAlarm,
+} from '../../node/settings/start-check.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
+import type { ClusterAnswers } from '../api/query-cluster.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { settingsOfNodes, sharedSettings } from '../diagnose/compare-settings.ts';
 import { configAtRestart, refuseMisspelledDataDir } from '../node/node-config.ts';
 import type { StartOptions } from '../node/preflight.ts';
 
 /** Returns the warning against restarting this node, or null if it would start. */
 export async function restartWarning(
   own: NodeAnswer,
+  cluster: ClusterAnswers,
   options: StartOptions,
-  credentials: readonly Credentials[],
 ): Promise<string | null> {
   const http = membersOf([own]).find(({ id }) => id === own.node)?.http ?? startedAddress(own, options);
   const request = { method: 'POST', path: `/members/${own.node}/restart-check` } as const;
-  const reply = http ? await sendAdminRequest(http, request, credentials).catch(() => null) : null;
-
-  if (reply?.code === 'done') return null;
+  const reply = http ? await sendAdminRequest(http, request, cluster.credentials).catch(() => null) : null;
   if (reply?.code === 'refused') return reply.message;
 
-  return (await testFiles(own, options)) ?? unusableFileWarning(own);
+  const warning = await testThisRelease(own, cluster, options);
+  return warning ?? (reply?.code === 'done' ? null : unusableFileWarning(own));
 }
 
 /** A node seems to be down once its address has changed in the file, but still listens at this one. */
@@ -35,10 +42,21 @@ function startedAddress({ node }: NodeAnswer, options: StartOptions): string | u
   return readSaved(file, dataDir, node)?.http;
 }
 
-async function testFiles({ node }: NodeAnswer, options: StartOptions): Promise<string | null> {
+async function testThisRelease(
+  { node }: NodeAnswer,
+  cluster: ClusterAnswers,
+  options: StartOptions,
+): Promise<string | null> {
   try {
     const config = configAtRestart(options, node);
     refuseMisspelledDataDir(config, node);
+
+    // A node that is down has not seen the latest settings, so the cluster is asked too.
+    if (isTrial(config)) {
+      const shared = (await settingsOfNodes(cluster, config)).map(sharedSettings).find(Boolean);
+      requireSecretOrTrial(config, node, { shared, members: cluster.members });
+    }
+
     // Any of the configured ports may be held by the node itself, so all count as its own.
     return await restartAlarm(config, config, node);
   } catch (error) {

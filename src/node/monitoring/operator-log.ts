@@ -14,7 +14,6 @@ import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 import type { Doubt } from '../../raft/storage/folder-identity.ts';
 import type { RecoveredLog } from '../../raft/storage/stores.ts';
-import { NEW_SECRET_COMMAND } from '../../base/released-phrases.ts';
 
 /** The warning for each problem with clients. `strangers` is the configuration's section for abuse limits. */
 const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
@@ -35,8 +34,6 @@ const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
   'wrong-password': 'the rate of wrong passwords is back to normal',
 };
 
-const NO_SECRET_WARNING = `the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no ${NEW_SECRET_COMMAND}`;
-
 /** The most HTTP proxies that are warned about. */
 const MAX_PROXIES = 4;
 
@@ -53,10 +50,6 @@ export class Alarms {
   readonly #reportedProxies = new Set<string>();
   /** The names of the settings that have a warning from `setIgnoredAlarms`. */
   #ignoredSettings: readonly string[] = [];
-  /**
-   * Whether `proxiedWithoutSecret` was called. The warning about the missing secret is then never cleared.
-   */
-  #isProxied = false;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -136,25 +129,6 @@ export class Alarms {
     for (const proxy of this.#reportedProxies)
       this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
     this.#reportedProxies.clear();
-  }
-
-  /**
-   * Updates the warning for a cluster without a secret. `isOpen` means that its configured addresses are
-   * reachable from other machines.
-   */
-  withoutSecret(isOpen: boolean): void {
-    if (isOpen) this.#raise('no-secret', NO_SECRET_WARNING);
-    else if (!this.#isProxied)
-      this.#clear('no-secret', 'the cluster is no longer reachable from other machines');
-  }
-
-  /**
-   * Warns that requests come through a proxy although the cluster has no secret. The warning lasts until the
-   * node restarts.
-   */
-  proxiedWithoutSecret(): void {
-    this.#isProxied = true;
-    this.#raise('no-secret', NO_SECRET_WARNING);
   }
 
   /**

@@ -26,6 +26,7 @@ import {
   withShared,
   type SharedValues,
 } from '../../config/shared-settings.ts';
+import { SecretNeededError, whySecretIsNeeded } from '../../config/trial.ts';
 import { WatchedFiles } from '../../disk/durable-files.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { WaitingSetting } from '../../status/node-status.ts';
@@ -241,6 +242,8 @@ export class SettingsFile {
     try {
       fileConfig = reloadConfig(this.inForce, bytes);
       if (!fileConfig.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
+      const why = whySecretIsNeeded(fileConfig);
+      if (why !== null) throw new SecretNeededError(fileConfig, why);
       const keyFileError = movedKeyFileError(this.inForce, fileConfig);
       if (keyFileError !== null) {
         this.#bytesToRetry = bytes;

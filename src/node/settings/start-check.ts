@@ -9,6 +9,8 @@ import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import { ConfigError } from '../../config/config-error.ts';
+import { readSavedShared, savedSharedFile } from '../../config/saved-shared-settings.ts';
+import { SecretNeededError, whySecretIsNeeded, type StoredSetup } from '../../config/trial.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
 import { readSecretFile } from '../../secrets/secret-file.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -24,6 +26,25 @@ export function tryToListen(address: Address): Promise<void> {
       .once('error', (cause) => reject(new ListenError(formatAddress(address), cause)))
       .listen({ host: address.host, port: address.port }, () => server.close(() => resolve()));
   });
+}
+
+/**
+ * Throws if the node has no secret, but its cluster is more than a trial.
+ * @param stored what the running cluster reports, if it was asked.
+ * @throws {SecretNeededError}
+ */
+export function requireSecretOrTrial(config: ClusterConfig, self: NodeId, stored: StoredSetup = {}): void {
+  const why = whySecretIsNeeded(config, stored);
+  if (why !== null) throw new SecretNeededError(config, why);
+
+  // The node starts with its own copy of the shared settings, which is outdated if they changed since.
+  const folder = nodeDataDir(config, self);
+  const whyByCopy = whySecretIsNeeded(config, { shared: readSavedShared(folder) });
+  if (whyByCopy !== null)
+    throw new SecretNeededError(
+      config,
+      `${whyByCopy} (if that was reset since, delete ${savedSharedFile(folder)})`,
+    );
 }
 
 /**
@@ -71,6 +92,7 @@ export async function restartAlarm(
 
   // Try what a start does first: read the keys, and open the ports.
   try {
+    requireSecretOrTrial(next, self);
     if (next.secretFile) readSecretFile(next.secretFile);
     const { clientTls, https, ircTls } = next.nodes.find(({ id }) => id === self) ?? {};
     if (next.tls && (clientTls ?? https ?? ircTls)) checkCertificate(next.tls);

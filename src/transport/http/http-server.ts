@@ -18,7 +18,6 @@ import {
   AdminGuard,
   admits,
   isAuthenticated,
-  isThroughProxy,
   enableKeyAuth,
   watchRoutes,
   type OperatorRules,
@@ -109,11 +108,6 @@ export interface HttpServerOptions {
   readonly operatorKeySource?: OperatorRules['keySource'];
   /** The operator's proxies in front of this server. */
   readonly proxies?: ProxyRules;
-  /**
-   * Called when a request comes through a proxy although the cluster has no secret. May be called for each
-   * request.
-   */
-  readonly onProxied?: () => void;
   /**
    * Beyond this limit, the address with the most connections loses its oldest one, so that idle connections
    * cannot block new requests.
@@ -347,20 +341,9 @@ function createGate({ address, nodes = () => [], origins }: HttpAppOptions): Htt
   return new HttpGate(isWildcardHost(address.host) ? [] : [address.host], nodes, origins);
 }
 
-function createGuard(options: HttpAppOptions): AdminGuard {
-  const { findOperator, proxies } = options;
-  return new AdminGuard({
-    find: findOperator,
-    keySource: keySourceOf(options),
-    get proxied() {
-      return hasProxy(proxies) ? 'by a proxy' : 'directly';
-    },
-  });
-}
-
-function keySourceOf({ findOperator, operatorKeySource }: HttpAppOptions): OperatorRules['keySource'] {
-  if (operatorKeySource !== undefined) return operatorKeySource;
-  return findOperator === undefined ? 'folder' : 'secret';
+function createGuard({ findOperator, operatorKeySource }: HttpAppOptions): AdminGuard {
+  const keySource = operatorKeySource ?? (findOperator === undefined ? 'folder' : 'secret');
+  return new AdminGuard({ find: findOperator, keySource });
 }
 
 /**
@@ -373,8 +356,6 @@ function addRequestChecks(
   gate: HttpGate,
   guard: AdminGuard,
 ): void {
-  const { onProxied } = options;
-  const lacksSecret = keySourceOf(options) === 'folder';
   const requestCounts = new WeakMap<Socket, number>();
 
   app.addHook('onRequest', async (request, reply) => {
@@ -391,10 +372,6 @@ function addRequestChecks(
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     if (origin !== undefined && isRead && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
-
-    // Report a proxy in front of a cluster without a secret. HTTP/1.0 is one sign of a proxy, but health
-    // checks use it too, so they don't count.
-    if (lacksSecret && !isLegacyHealthCheck(request) && isThroughProxy(request.raw)) onProxied?.();
 
     if (needsHostCheck(request) && !gate.hasAllowedHost(request.raw))
       return reply.code(421).send({
@@ -446,7 +423,7 @@ function addMonitoringRoutes(
     const status = source.status();
     // `stateHash` covers all messages. By comparing it before and after a message, an untrusted caller could
     // test guesses of its text.
-    return guard.isTrusted(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
+    return guard.isOperator(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
   });
 
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));

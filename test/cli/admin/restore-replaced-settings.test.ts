@@ -8,7 +8,10 @@ import { describeReplaced } from '../../../src/cli/admin/restore.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 
 const NODE = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' };
-const config = resolveConfig(JSON.stringify({ nodes: [NODE], dataDir: '/x/my data' }), '/x/new.json');
+const config = resolveConfig(
+  JSON.stringify({ nodes: [NODE], dataDir: '/x/my data', secretFile: 's.json' }),
+  '/x/new.json',
+);
 
 describe('restore report of replaced settings', () => {
   it('is empty if the configuration file replaced no setting of the backup', () => {

@@ -127,7 +127,7 @@ describe('joinCluster', () => {
     );
     // The HTTP port of the leader, n2, is 8002.
     expect(sentences[0]).toBe(
-      `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
+      `Only an operator can add a node. Run this on the leader's machine (n2), in the node's folder or with its --data: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
     );
   });
 

@@ -81,6 +81,7 @@ describe('preflight checks before a node starts', () => {
 
   it('name the configuration key of an address that belongs to another machine', async () => {
     const text = JSON.stringify({
+      secretFile: 'secret.json',
       nodes: [{ id: 'n1', peer: '192.0.2.1:7001', client: '127.0.0.1:0', http: '127.0.0.1:0' }],
     });
     expect(await failureOf(resolveConfig(text, join(folder, 'c.json')))).toMatchObject({

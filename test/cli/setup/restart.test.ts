@@ -18,8 +18,11 @@ import { DO_NOT_RESTART } from '../../../src/node/settings/start-check.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
+import { sendAllAsOperator } from '../../transport/http/admin/as-operator.ts';
 import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
+
+sendAllAsOperator();
 
 /**
  * A fake cluster whose nodes serve the real HTTP routes. n1 leads at first, and a transfer makes n2 the
@@ -105,6 +108,13 @@ const versionsOf = (version: number, highestReadable: number) => ({
 afterEach(() => void vi.useRealTimers());
 
 describe('the restart permit', () => {
+  it('is not awaited from a leader that has no secret, and refuses the key', async () => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n1', { keys: null });
+    cluster.sendToLeader = async () => ({ code: 'not-allowed', message: '' });
+    await expect(cluster.requestPermit('n2')).rejects.toThrow('the leader has no secret yet');
+  });
+
   it('goes to one of two concurrent requests, and to the other after its release', async () => {
     const cluster = new FakeCluster();
     expect(await Promise.all(['n2', 'n3'].map((id) => cluster.requestPermit(id)))).toEqual([

@@ -20,7 +20,13 @@ const node = (n: number, extraKeys: object = {}) => ({
   http: `192.0.2.${n}:8001`,
   ...extraKeys,
 });
-const validFile = (extraKeys: object = {}): object => ({ nodes: [node(1), node(2)], ...extraKeys });
+const validFile = (extraKeys: object = {}): object => ({
+  nodes: [node(1), node(2)],
+  secretFile: 'secret.json',
+  ...extraKeys,
+});
+/** A file that needs no secret. */
+const TRIAL = { nodes: [{ id: 'n1', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3' }] };
 
 let logLines: string[];
 let warning: string | null;
@@ -56,15 +62,16 @@ beforeEach(() => start(validFile()));
 
 describe('SettingsFile live reload', () => {
   it('makes a node strict as soon as its file names a secret, and notifies the listeners', () => {
+    start(TRIAL);
     const seen: boolean[] = [];
     settings.whenChanged(() => seen.push(isStrict(settings.inForce)));
-    write(validFile({ secretFile: 'cluster.secret.json' }));
+    write(validFile(TRIAL));
     expect(seen).toEqual([true]);
   });
 
   it('keeps a node strict whose file no longer names its secret', () => {
-    start(validFile({ secretFile: 'cluster.secret.json' }));
-    write(validFile());
+    start(validFile(TRIAL));
+    write(TRIAL);
     expect(isStrict(settings.inForce)).toBe(true);
   });
 

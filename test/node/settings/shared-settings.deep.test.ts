@@ -23,6 +23,8 @@ import { parseChanges } from '../../../src/cli/admin/settings.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../../src/node/start-node.ts';
+import { newSecret } from '../../../src/secrets/cluster-keys.ts';
+import { SECRET_FILE_NAME, writeSecretFile } from '../../../src/secrets/secret-file.ts';
 import { conclave } from '../../support/conclave.ts';
 import { until } from '../../support/until.ts';
 import { ReservedPorts } from '../../support/reserved-ports.ts';
@@ -47,7 +49,10 @@ function writeConfig(nodeKeys: object, extraKeys: object): void {
     const [peer, client, http] = ports.slice(3 * at).map((port) => `127.0.0.1:${port}`);
     return { id, peer, client, http, ...nodeKeys };
   });
-  writeFileSync(configFile, JSON.stringify({ nodes, dataDir: folder, ...extraKeys }));
+  writeFileSync(
+    configFile,
+    JSON.stringify({ nodes, dataDir: folder, secretFile: SECRET_FILE_NAME, ...extraKeys }),
+  );
 }
 
 async function start(id: string, file = configFile): Promise<void> {
@@ -113,6 +118,8 @@ const warningsInStatus = async (): Promise<readonly string[]> =>
 
 beforeAll(async () => {
   configFile = join(folder, 'cluster.config.json');
+  const keys = { secrets: [newSecret()], plainPeers: 'refused', operators: [] } as const;
+  writeSecretFile(join(folder, SECRET_FILE_NAME), keys);
   ports = await new ReservedPorts().take(9);
   writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
   await Promise.all(IDS.map((id) => start(id)));

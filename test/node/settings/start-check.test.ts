@@ -23,9 +23,9 @@ it.each([
     '/nowhere/c.pem',
   ],
   [
-    'the address of another machine',
+    'an address beyond loopback, but no secret',
     { nodes: [{ ...NODE, http: '192.0.2.1:8001' }] },
-    'not an address of this machine',
+    'has no secret, but needs one',
   ],
   ['a data folder that does not exist', { dataDir: 'dta' }, 'move /nowhere/data/n1 to /nowhere/dta/n1'],
 ])('restartAlarm advises against a restart with %s', async (_, changes, reason) => {

@@ -103,8 +103,9 @@ export class OldCluster {
   }
 
   async takeSnapshot(id: string): Promise<void> {
-    const response = await fetch(`${this.urlOf(id)}/snapshot`, { method: 'POST' });
-    if (!response.ok) throw new Error(`no snapshot: ${await response.text()}`);
+    const options = { method: 'POST', timeoutMs: TIMEOUT_MS, credentials: this.#credentials() } as const;
+    const reply = await requestHttp(this.#node(id).http, '/snapshot', options);
+    if (reply.status !== 200) throw new Error(`no snapshot: ${JSON.stringify(reply.json())}`);
   }
 
   /** Kills all nodes, calls `whileDown`, and starts them again. n1 is the leader afterwards. */

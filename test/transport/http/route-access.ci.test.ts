@@ -1,8 +1,6 @@
 /*
- * Every HTTP route declares who may use it (`admits`): anyone, programs on the node's own host, or operators.
- *
- * Without a cluster secret, a node trusts programs on its own host. With a secret, it trusts only callers
- * with a key, such as `secretReaderKey`, which is derived from the secret.
+ * Every HTTP route declares who may use it (`admits`): anyone, or operators. An operator has a key, such as
+ * `secretReaderKey`, which is derived from the cluster's secret or else from a file in the data folder.
  */
 
 import { once } from 'node:events';
@@ -37,7 +35,6 @@ import { RIGHT_CLOCK } from '../../support/right-clock.ts';
 const HTTP_API = readFileSync(new URL('../../../docs/reference/http-api.md', import.meta.url), 'utf8');
 const ACCESS_BY_HEADING: Readonly<Record<string, Admits>> = {
   'Routes for anyone': 'anyone',
-  "Routes for the node's own machine": 'own-machine',
   'Routes for operators': 'operators',
 };
 
@@ -91,38 +88,6 @@ interface Caller {
 
 const LOCAL_PROGRAM: Caller = {};
 const REMOTE_CALLER: Caller = { remoteAddress: '192.0.2.7' };
-/** Callers that connect from loopback, but must not be trusted as local programs. */
-const DISGUISED: Readonly<Record<string, Caller>> = {
-  'a page of the node': { headers: { origin: 'http://localhost:8001', 'sec-fetch-site': 'same-origin' } },
-  'a page of another site': { headers: { origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' } },
-  'a form without an origin': { headers: { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': 'navigate' } },
-  ...Object.fromEntries(
-    [
-      ['x-forwarded-for', '127.0.0.1'],
-      ['x-forwarded-proto', 'https'],
-      ['x-forwarded-host', 'localhost'],
-      ['forwarded', 'for=127.0.0.1'],
-      ['via', '1.1 proxy'],
-      ['x-real-ip', '203.0.113.2'],
-      ['x-client-ip', '203.0.113.2'],
-      ['x-cluster-client-ip', '203.0.113.2'],
-      ['true-client-ip', '203.0.113.2'],
-      ['cf-connecting-ip', '203.0.113.2'],
-      ['cf-ray', '1'],
-      ['fastly-client-ip', '203.0.113.2'],
-      ['fly-client-ip', '203.0.113.2'],
-      ['x-azure-clientip', '203.0.113.2'],
-      ['x-amzn-trace-id', '1'],
-      ['x-envoy-external-address', '203.0.113.2'],
-      ['x-original-forwarded-for', '203.0.113.2'],
-      ['x-appengine-user-ip', '203.0.113.2'],
-      ['tailscale-user-login', 'ann@example.com'],
-      ['x-varnish', '1'],
-      // nginx sends this with every request when it is set up to pass WebSockets.
-      ['connection', 'upgrade'],
-    ].map(([name = '', value = '']) => [`a proxy that sends ${name}`, { headers: { [name]: value } }]),
-  ),
-};
 
 const options: HttpServerOptions = {
   address: { host: '127.0.0.1', port: 0 },
@@ -228,37 +193,14 @@ it('throws when a route is added without an access level', () => {
   expect(() => buildHttpApp(options).get('/new', () => 'anything')).toThrow('does not say who may use it');
 });
 
-describe('route access in a cluster without a secret', () => {
-  it('admits a local program to own-machine routes, but not to operator routes', async () => {
-    expect([...(await accessLevelsFor(appWithoutSecret, LOCAL_PROGRAM))]).toEqual(['anyone', 'own-machine']);
-  });
-
-  it('admits a remote caller only to public routes', async () => {
-    expect([...(await accessLevelsFor(appWithoutSecret, REMOTE_CALLER))]).toEqual(['anyone']);
-  });
-
-  it.each(Object.entries(DISGUISED))('admits %s only to public routes', async (_, caller) => {
-    expect([...(await accessLevelsFor(appWithoutSecret, caller))]).toEqual(['anyone']);
-  });
-
-  it('admits a local program only to public routes once a public URL is set', async () => {
-    const app = buildHttpApp({ ...options, proxies: { publicUrls: ['https://chat.example.com'] } });
-    expect([...(await accessLevelsFor(app, LOCAL_PROGRAM))]).toEqual(['anyone']);
-  });
-
-  it('shows the state hash in /status only to a local program', async () => {
-    const hashFor = async (caller: Caller) =>
-      (await appWithoutSecret.inject({ url: '/status', ...caller })).json().stateHash;
-    expect(await hashFor(LOCAL_PROGRAM)).toBe('abcd');
-    for (const caller of [REMOTE_CALLER, ...Object.values(DISGUISED)]) expect(await hashFor(caller)).toBe('');
-  });
-});
-
-it('admits callers without a key only to public routes in a cluster with a secret', async () => {
-  const app = buildHttpApp({ ...options, findOperator: () => null });
-  for (const caller of [LOCAL_PROGRAM, REMOTE_CALLER])
+it.each([
+  ['without', appWithoutSecret],
+  ['with', buildHttpApp({ ...options, findOperator: () => null })],
+])('admits callers without a key only to public routes in a cluster %s a secret', async (_, app) => {
+  for (const caller of [LOCAL_PROGRAM, REMOTE_CALLER]) {
     expect([...(await accessLevelsFor(app, caller))]).toEqual(['anyone']);
-  expect((await app.inject('/status')).json().stateHash).toBe('');
+    expect((await app.inject({ url: '/status', ...caller })).json().stateHash).toBe('');
+  }
 });
 
 it('refuses cross-site subresource requests on every route', async () => {
@@ -270,13 +212,10 @@ it('refuses cross-site subresource requests on every route', async () => {
 describe('route access over real connections', () => {
   const secret = newSecret();
   let server: HttpServer;
-  // How often the server has reported a request that seems to come through a proxy.
-  let proxied = 0;
   let adminRequestCount = 0;
 
   beforeAll(async () => {
     const findOperator = operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] });
-    const onProxied = (): number => (proxied += 1);
     const admin: HttpServerOptions['admin'] = {
       ...options.admin,
       administer: (request, done) => {
@@ -289,7 +228,6 @@ describe('route access over real connections', () => {
       admin,
       findOperator,
       operatorKeySource: 'folder',
-      onProxied,
     });
   });
 
@@ -307,7 +245,6 @@ describe('route access over real connections', () => {
       });
       expect([route.url, status]).not.toEqual([route.url, 403]);
     }
-    expect(proxied).toBe(0);
   });
 
   it.each(['.', '..'])('routes the user name %s without normalizing the path', async (name) => {
@@ -382,17 +319,5 @@ describe('route access over real connections', () => {
           expect([head, sent <= maxBytes]).toEqual([head, true]);
         }),
       );
-  });
-
-  it('refuses a request from nginx with only proxy_pass, and reports the proxy', async () => {
-    const socket = connect(server.address.port, '127.0.0.1').setEncoding('latin1');
-    let answer = '';
-    socket.on('data', (piece: string) => (answer += piece));
-    const host = `127.0.0.1:${server.address.port}`;
-    // Such an nginx adds no header of a proxy. Only its use of HTTP/1.0 gives it away.
-    socket.write(`POST /transfer HTTP/1.0\r\nHost: ${host}\r\nConnection: close\r\n\r\n`);
-    await once(socket, 'close');
-    expect(answer).toMatch(/^HTTP\/1\.1 403 /);
-    expect(proxied).toBe(1);
   });
 });

@@ -5,6 +5,7 @@
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
+import { AdminGuard } from '../../../src/transport/http/admin/admin-guard.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { HookSource } from '../../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
@@ -137,6 +138,8 @@ describe('POST /hooks/CODE', () => {
   });
 
   it('leaves other routes rejecting form bodies with 415', async () => {
+    const allows = vi.spyOn(AdminGuard.prototype, 'allows').mockReturnValue(true);
+    onTestFinished(() => allows.mockRestore());
     const { app } = createNode();
     const reply = await app.inject({ method: 'POST', url: '/transfer', payload: 'x', headers: FORM });
     expect(reply.statusCode).toBe(415);

@@ -9,7 +9,6 @@
 import type { Server, Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
-import { isLoopback } from '../../../config/ip-address.ts';
 import { acceptPsk, type FindOperator } from '../../../secrets/cluster-keys.ts';
 import { send } from './admin-replies.ts';
 
@@ -22,17 +21,15 @@ export interface OperatorRules {
    * `folder`.
    */
   readonly keySource: 'secret' | 'folder';
-  /** Whether the node is configured to be reached through a proxy. This can change at run time. */
-  readonly proxied: 'by a proxy' | 'directly';
 }
 
 /** The caller of a route that is not open to anyone (see `Admits` below), or why the caller is refused. */
 type Caller =
   { readonly kind: 'operator'; readonly name: string } | { readonly kind: 'refused'; readonly why: string };
 
-/** The operator name that is logged for a caller who has no key, but is on the node's own machine. */
+/** The operator name that is logged for a caller with the key from the node's data folder. */
 export const LOCAL_OPERATOR_NAME = 'this machine';
-/** The operator name of any other caller without a key. */
+/** The operator name of a caller without a key. */
 export const NO_OPERATOR = 'nobody';
 
 const NEEDS_KEY =
@@ -41,12 +38,6 @@ const NEEDS_KEY =
 const NEEDS_FOLDER_ACCESS =
   "This request is only for operators. The cluster has no secret, so you need read access to this node's data folder. Run the conclave command on the " +
   "node's machine, in the folder where the node was started or with the same --config or --data. For remote access, create a secret: npx --no conclave secret new.";
-const REMOTE_REFUSED =
-  "Admin commands are accepted only from the node's own machine, " +
-  'because the cluster has no secret. Run the command there, or create a secret: npx --no conclave secret new.';
-const PROXY_REFUSED =
-  'The cluster has no secret, so it refuses admin commands that come through a proxy, and unauthenticated ones if publicUrl is set. ' +
-  "Use the conclave command on the node's own machine, or create a secret: npx --no conclave secret new.";
 const WEB_PAGE_REFUSED = 'Admin commands are not accepted from web pages.';
 
 /** The TLS identity (the key's name) of each authenticated connection. */
@@ -72,19 +63,14 @@ export class AdminGuard {
   /** Returns whether the request is allowed. If not, it also sends a 403 response. */
   allows(request: FastifyRequest, reply: FastifyReply, who: Admits): boolean {
     if (who === 'anyone') return true;
-    const caller = this.#authorize(request, who);
+    const caller = this.#authorize(request);
     if (caller.kind === 'refused') send(reply, { code: 'not-allowed', message: caller.why });
     return caller.kind === 'operator';
   }
 
-  /** Whether the caller may use restricted routes, and so may see more in responses. */
-  isTrusted(request: FastifyRequest): boolean {
-    return this.#authorize(request, 'own-machine').kind === 'operator';
-  }
-
   /** Whether the caller has a valid key. */
   isOperator(request: FastifyRequest): boolean {
-    return this.#authorize(request, 'operators').kind === 'operator';
+    return this.#authorize(request).kind === 'operator';
   }
 
   /**
@@ -92,11 +78,11 @@ export class AdminGuard {
    * one.
    */
   operatorName(request: FastifyRequest): string {
-    const caller = this.#authorize(request, 'own-machine');
+    const caller = this.#authorize(request);
     return caller.kind === 'operator' ? caller.name : NO_OPERATOR;
   }
 
-  #authorize(request: FastifyRequest, who: Exclude<Admits, 'anyone'>): Caller {
+  #authorize(request: FastifyRequest): Caller {
     if (isFromBrowser(request)) return refused(WEB_PAGE_REFUSED);
 
     const { find, keySource } = this.#rules;
@@ -105,20 +91,7 @@ export class AdminGuard {
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
 
-    // The caller has no valid key. Only a cluster without a secret admits such callers, and only local
-    // programs to the routes that admit `own-machine`.
-    if (keySource === 'secret') return refused(NEEDS_KEY);
-    return who === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
-  }
-
-  #authorizeLocal(request: FastifyRequest): Caller {
-    const { remoteAddress = request.ip, localAddress } = request.socket;
-    // A local program that connects to an address of its machine has that address as its source. A remote
-    // host cannot spoof it, because the replies would not reach that host.
-    if (!isLoopback(remoteAddress) && remoteAddress !== localAddress) return refused(REMOTE_REFUSED);
-    return this.#rules.proxied === 'by a proxy' || isThroughProxy(request.raw)
-      ? refused(PROXY_REFUSED)
-      : { kind: 'operator', name: LOCAL_OPERATOR_NAME };
+    return refused(keySource === 'secret' ? NEEDS_KEY : NEEDS_FOLDER_ACCESS);
   }
 }
 
@@ -135,12 +108,6 @@ const refused = (why: string): Caller => ({ kind: 'refused', why });
 export type Admits =
   /** Everyone who can reach the port. */
   | 'anyone'
-  /**
-   * Wider than `operators`, despite its name. It admits operators with a key from any machine and, if the
-   * cluster has no secret, also programs without a key on the node's own machine, except proxies and
-   * browsers.
-   */
-  | 'own-machine'
   /**
    * Callers that authenticate with a key or, if the cluster has no secret, prove that they can read the
    * node's data folder.

@@ -49,23 +49,23 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   );
   app.get('/log', admits('operators'), () => ({ lines: source.recentLog?.() ?? [] }));
 
-  app.post('/members', admits('own-machine'), (request, reply) =>
+  app.post('/members', admits('operators'), (request, reply) =>
     requests.handle(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
   );
-  app.delete<{ Params: { id: string } }>('/members/:id', admits('own-machine'), (request, reply) =>
+  app.delete<{ Params: { id: string } }>('/members/:id', admits('operators'), (request, reply) =>
     requests.handleWithNodeId(request, reply, EmptyBody, (id) => ({ kind: 'remove-member', id })),
   );
-  app.post<{ Params: { id: string } }>('/members/:id/replace', admits('own-machine'), (request, reply) =>
+  app.post<{ Params: { id: string } }>('/members/:id/replace', admits('operators'), (request, reply) =>
     requests.handleWithNodeId(request, reply, NewMemberBody, (old, member) => ({
       kind: 'replace-member',
       old,
       member,
     })),
   );
-  app.post('/transfer', admits('own-machine'), (request, reply) =>
+  app.post('/transfer', admits('operators'), (request, reply) =>
     requests.handle(request, reply, TransferBody, ({ to }) => ({ kind: 'transfer', to })),
   );
-  app.post('/upgrade', admits('own-machine'), (request, reply) =>
+  app.post('/upgrade', admits('operators'), (request, reply) =>
     requests.handle(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
   );
 
@@ -94,7 +94,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addDryRunRoute(app, source);
   addImportRoutes(app, source.imports, source);
 
-  app.post('/snapshot', admits('own-machine'), (request, reply) =>
+  app.post('/snapshot', admits('operators'), (request, reply) =>
     requests.handle(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),
   );
 }

@@ -32,6 +32,8 @@ export interface AdminSource {
   isStarting?(): boolean;
   /** Whether the state's rules are older than those that this release serves. */
   isBelowFloor?(): boolean;
+  /** Whether the node runs without a secret. */
+  readonly isTrial?: boolean;
   /** Tests whether this node could start again. Resolves with the reason why not, or null. */
   checkRestart(): Promise<string | null>;
   /** The last lines that the node logged. */

@@ -106,7 +106,7 @@ type Change = readonly [name: string, value: number];
 export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), () => ({ ...numericLimits(source), whenFull: source.whenFull() }));
 
-  app.post('/limits', admits('own-machine'), async (request, reply) => {
+  app.post('/limits', admits('operators'), async (request, reply) => {
     refuseOnException(request);
     const body = LimitsRequest.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badLimitsRequest(body.error));

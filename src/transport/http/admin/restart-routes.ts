@@ -76,7 +76,7 @@ export function addRestartRoutes(
 
   app.post<{ Params: { id: string } }>(
     '/members/:id/restart-check',
-    admits('own-machine'),
+    admits('operators'),
     async (request, reply) => {
       const { node } = source.status();
       if (request.params.id !== node)
@@ -94,7 +94,7 @@ export function addRestartRoutes(
   ] as const)
     app[method]<{ Params: { id: string } }>(
       '/members/:id/restart',
-      admits('own-machine'),
+      admits('operators'),
       async (request, reply) => {
         const id = NodeName.safeParse(request.params.id);
         const answer = id.success ? await handle(id.data, request.body) : badRequest(id.error);

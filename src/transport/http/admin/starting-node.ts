@@ -12,8 +12,11 @@ import type { AdminSource } from './admin-source.ts';
 
 const POLL_EVERY_MS = 50;
 
-/** These routes do not depend on the rules, and are needed to examine a node that cannot finish starting. */
-const DIAGNOSTIC_ROUTES = new Set(['/log', '/recording', '/replay/links']);
+/**
+ * These routes do not depend on the rules. They are needed to examine a node that cannot finish starting, and
+ * to repair its cluster.
+ */
+const ROUTES_WITHOUT_RULES = /^\/(log|recording|replay\/links|members(\/.*)?|transfer|upgrade|snapshot)$/;
 
 const STILL_STARTING: AdminReply = {
   code: 'refused',
@@ -48,5 +51,5 @@ export async function waitWhile({ operator }: FastifyRequest, condition: () => b
 }
 
 function dependsOnRules({ routeOptions: { url = '', config } }: FastifyRequest): boolean {
-  return url === '/limits' || (config.admits === 'operators' && !DIAGNOSTIC_ROUTES.has(url));
+  return url === '/limits' || (config.admits === 'operators' && !ROUTES_WITHOUT_RULES.test(url));
 }

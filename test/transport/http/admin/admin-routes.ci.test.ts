@@ -1,30 +1,20 @@
 /*
  * The HTTP routes with which an operator changes the cluster. Each request becomes an admin request to a fake
- * node. This cluster has no secret, so the routes accept only programs on the node's own host.
+ * node.
  */
 
-import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { AdminAnswer, AdminRequest } from '../../../../src/raft/driver/membership-policy.ts';
-import {
-  buildHttpApp,
-  startHttpServer,
-  type HttpServerOptions,
-} from '../../../../src/transport/http/http-server.ts';
+import { buildHttpApp, type HttpServerOptions } from '../../../../src/transport/http/http-server.ts';
 import { statusWith } from '../stub-status.ts';
+import { sendAllAsOperator } from './as-operator.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 
 const n4 = { id: 'n4', peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
 
-/** An IPv4 address of this host other than loopback, if it has one. */
-const externalAddress = Object.values(networkInterfaces())
-  .flatMap((addresses) => addresses ?? [])
-  .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
-
 /** A fake node that records every admin request and always gives the same answer. */
 function nodeThatAnswers(answer: AdminAnswer): {
   readonly adminRequests: AdminRequest[];
-  readonly options: HttpServerOptions;
   readonly app: ReturnType<typeof buildHttpApp>;
 } {
   const adminRequests: AdminRequest[] = [];
@@ -41,12 +31,14 @@ function nodeThatAnswers(answer: AdminAnswer): {
     }),
     maxConnections: 8,
   };
-  return { adminRequests, options, app: buildHttpApp(options) };
+  return { adminRequests, app: buildHttpApp(options) };
 }
 
 const done: AdminAnswer = { kind: 'done', what: 'It is done.' };
 
 describe('admin routes', () => {
+  sendAllAsOperator();
+
   // Each row has the method, the path and the body, and the admin request that the node must get.
   it.each([
     ['POST', '/members', n4, { kind: 'add-member', member: { ...n4, folderId: null } }],
@@ -121,42 +113,19 @@ describe('admin routes', () => {
     expect(adminRequests).toEqual([]);
   });
 
-  it.each(['192.0.2.7', '::ffff:10.0.0.1', 'fe80::1'])(
-    'answers 403 to the remote address %s',
-    async (remoteAddress) => {
-      const { app, adminRequests } = nodeThatAnswers(done);
-      const reply = await app.inject({ method: 'POST', url: '/members', payload: n4, remoteAddress });
-      expect([reply.statusCode, reply.json().code]).toEqual([403, 'not-allowed']);
-      expect(reply.json().message).toContain("only from the node's own machine");
-      expect(adminRequests).toEqual([]);
-    },
-  );
-
-  it.runIf(externalAddress !== undefined)(
-    'accepts a request from its own host on an address other than loopback',
-    async () => {
-      const { options, adminRequests } = nodeThatAnswers(done);
-      const server = await startHttpServer({ ...options, address: { host: externalAddress ?? '', port: 0 } });
-      try {
-        const url = `http://${server.address.host}:${server.address.port}/upgrade`;
-        expect(await (await fetch(url, { method: 'POST' })).json()).toMatchObject({ code: 'done' });
-        expect(adminRequests).toEqual([{ kind: 'raise-version' }]);
-      } finally {
-        await server.close();
-      }
-    },
-  );
-
-  it('answers 403 to a request from a web page, even on its own host', async () => {
-    const { app, adminRequests } = nodeThatAnswers(done);
-    const headers = { origin: 'https://evil.example' };
-    const reply = await app.inject({ method: 'POST', url: '/upgrade', headers });
-    expect(reply.statusCode).toBe(403);
-    expect(adminRequests).toEqual([]);
-  });
-
   it('serves the settings for joining nodes at /settings', async () => {
     const { app } = nodeThatAnswers(done);
     expect((await app.inject('/settings')).json()).toEqual({ openAccounts: 'loopback' });
   });
 });
+
+it.each(['127.0.0.1', '::1', '192.0.2.7'])(
+  'answers 403 to a caller at %s who has no key',
+  async (remoteAddress) => {
+    const { app, adminRequests } = nodeThatAnswers(done);
+    const reply = await app.inject({ method: 'POST', url: '/members', payload: n4, remoteAddress });
+    expect([reply.statusCode, reply.json().code]).toEqual([403, 'not-allowed']);
+    expect(reply.json().message).toContain("read access to this node's data folder");
+    expect(adminRequests).toEqual([]);
+  },
+);

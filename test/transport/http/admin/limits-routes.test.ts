@@ -14,7 +14,10 @@ import type { AdminSource } from '../../../../src/transport/http/admin/admin-sou
 import { shownChatLimits } from '../../../../src/chat/commands/administration/limits.ts';
 import { refused } from '../../../../src/chat/state/result.ts';
 import { LIMITS } from '../../../chat/harness.ts';
+import { sendAllAsOperator } from './as-operator.ts';
 import { EMPTY_CHAT, adminSourceWith } from './stub-admin-source.ts';
+
+sendAllAsOperator();
 
 /**
  * Builds the HTTP app of a node that accepts every change of limits. `overrides` replaces parts of the admin
