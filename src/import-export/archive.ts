@@ -152,6 +152,8 @@ export interface Archive {
   readonly origin: string;
   /** Whether an earlier import of the same workspace can have used this origin. */
   couldHaveOrigin(origin: string): boolean;
+  /** Tells this export from others of its workspace. Only a format that identifies people by name has one. */
+  readonly fingerprint?: string;
   /** Replacement IDs for people whose own ID belonged to another person in an earlier import. */
   readonly replacementIds?: ReadonlyMap<string, string>;
   readonly people: readonly ArchivePerson[];
@@ -171,8 +173,8 @@ export interface Archive {
 const MAX_SAMPLES = 10;
 
 /**
- * Collects the malformed and unsupported content of an export for the report. Such content stops an
- * import only under `--complete`.
+ * Collects the malformed and unsupported content of an export for the report. Unreadable messages stop
+ * an import, unless the operator accepts their loss.
  */
 export class ArchiveNotes {
   readonly #malformed: string[] = [];

@@ -1,6 +1,6 @@
 /*
  * Decides whether an import is complete. History can only be appended to, so what one run skips, no later
- * run adds. `obstacles` lists beforehand what would be lost although a remedy exists, and `--complete` stops
+ * run adds. `obstacles` lists beforehand what would be lost although a remedy exists, and the import stops
  * there. `closingLines` reports afterwards what is missing.
  *
  * Content that Conclave has no place for, such as canvases, does not count as lost.
@@ -12,7 +12,6 @@ import type { Archive } from './archive.ts';
 import type { FileLeftOut, Gap } from './earlier-import.ts';
 import type { ImportResult } from './import-run.ts';
 import {
-  COMPLETE_IMPORT,
   countWithNoun,
   describeExcesses,
   malformedRecords,
@@ -73,7 +72,7 @@ export function leftOutSection(files: readonly FileLeftOut[]): readonly string[]
 const startOver = ({ importAgain }: CommandFormatter): readonly string[] => [
   'To get the rest, fix the causes, remove the import, and repeat it. That works only for rooms in which nobody has posted:',
   `  ${importAgain('--undo --yes')}`,
-  `  ${importAgain(COMPLETE_IMPORT)}`,
+  `  ${importAgain('--yes')}`,
 ];
 
 function skippedFileLines({ count, names, cause, remedy }: SkippedGroup): readonly string[] {

@@ -5,7 +5,7 @@ import type { ImportFacts, ImportedLines, KnownRoom } from '../chat/views/export
 import { isLeaking, type AccessReview } from './access.ts';
 import type { Archive, ArchiveFile } from './archive.ts';
 import { endsWithImport, hasNoLocalPosts, importedUpToMs, lateAppendStartMs } from './imported-times.ts';
-import { originOf } from './plan.ts';
+import { holdersOfUsernames, originOf } from './plan.ts';
 import { compareLines, lineTimesOf, type Comparison } from './stored-lines.ts';
 import type { Survey } from './survey.ts';
 
@@ -48,9 +48,9 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
 }
 
 /**
- * Gives a replacement ID to each person whose username belonged to another person in an earlier import.
- * Mattermost's format identifies people only by username, which can be reassigned. A different email address
- * therefore counts as another person.
+ * Gives a replacement ID to each person whose username may have belonged to another person in an earlier
+ * import. Mattermost's format identifies people only by username, which can be reassigned. So a person keeps
+ * an account only if it has their email address, this very export created it, or the operator confirms it.
  * @param samePersonNames the accounts that the operator has confirmed as the same person.
  */
 export function withReusedNames(
@@ -58,22 +58,31 @@ export function withReusedNames(
   facts: Pick<ImportFacts, 'people'>,
   samePersonNames: readonly string[],
 ): Archive {
-  if (archive.format === 'Slack') return archive;
+  const { fingerprint } = archive;
+  if (fingerprint === undefined) return archive;
 
-  const accountsByOrigin = new Map(facts.people.map((person) => [person.origin, person]));
+  const holdersByOrigin = holdersOfUsernames(facts.people);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
   const replacementIds = new Map<string, string>();
 
   for (const { id, mail } of archive.people) {
-    // Compare with the account that an earlier import created for this username, if there is one.
-    const { name = '', mail: earlierMail = '' } = accountsByOrigin.get(originOf(archive, { id })) ?? {};
-    const hasOtherMail = mail !== '' && earlierMail !== '' && mailKey(mail) !== mailKey(earlierMail);
-    const isOtherPerson = hasOtherMail && !confirmedNames.has(name.toLowerCase());
+    const ownOrigin = originOf(archive, { id });
+    const holders = holdersByOrigin.get(ownOrigin);
+    if (holders === undefined) continue;
 
-    // The new ID is derived from the address, so a later import gives the same person the same one.
-    const replacementId = `${id}@${createHash('sha256').update(mailKey(mail)).digest('hex').slice(0, 12)}`;
-    const wasReplacedBefore = accountsByOrigin.has(originOf(archive, { id: replacementId }));
-    if (isOtherPerson || wasReplacedBefore) replacementIds.set(id, replacementId);
+    // The new ID is derived from the address, so a later import gives the same person the same one. Without
+    // an address, only this export does.
+    const identity = mail === '' ? fingerprint : mailKey(mail);
+    const suffix = `@${createHash('sha256').update(identity).digest('hex').slice(0, 12)}`;
+
+    const account =
+      holders.find(({ origin }) => origin === `${ownOrigin}${suffix}`) ??
+      holders.find(({ createdByExport }) => createdByExport === fingerprint) ??
+      holders.find((holder) => mail !== '' && mailKey(holder.mail) === mailKey(mail)) ??
+      holders.find(({ name }) => confirmedNames.has(name.toLowerCase()));
+
+    const usedSuffix = account?.origin.slice(ownOrigin.length) ?? suffix;
+    if (usedSuffix !== '') replacementIds.set(id, `${id}${usedSuffix}`);
   }
   return { ...archive, replacementIds };
 }

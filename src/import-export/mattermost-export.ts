@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
@@ -79,6 +80,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
     // An origin identifies the source of an import. The export does not identify its server, and any team can
     // come first, so every earlier Mattermost import may have the same source.
     couldHaveOrigin: (origin) => !isConclaveExport && origin.startsWith('mattermost '),
+    fingerprint: records.fingerprint,
     people: [...people.values()],
     rooms,
     notes,
@@ -104,6 +106,8 @@ class Records {
   readonly #name: string;
   readonly #maxBytes: number;
   readonly #notes: ArchiveNotes;
+  /** A digest of the file's lines, once the directory pass has ended. */
+  fingerprint = '';
 
   constructor(files: ArchiveFiles, name: string, maxBytes: number, notes: ArchiveNotes) {
     this.#files = files;
@@ -114,6 +118,7 @@ class Records {
 
   /** Makes one pass over the file. Malformed lines are noted only in the pass for posts. */
   async each(onRecord: RecordHandler, pass: 'directory' | 'posts'): Promise<void> {
+    const hash = createHash('sha256');
     let lineNumber = 0;
     for await (const line of linesOf(this.#files, this.#name, this.#maxBytes)) {
       lineNumber += 1;
@@ -124,6 +129,8 @@ class Records {
         note(line.message);
         continue;
       }
+
+      if (pass === 'directory') hash.update(line);
 
       // The directory pass skips posts, which are most of the lines and slow to parse.
       const isSkippedPost = pass === 'directory' && line.startsWith('{"type":"post"');
@@ -143,6 +150,8 @@ class Records {
       if (fault === null) onRecord(kind, fields, lineNumber);
       else note(fault);
     }
+
+    if (pass === 'directory') this.fingerprint = hash.digest('hex').slice(0, 16);
   }
 }
 

@@ -28,11 +28,21 @@ export const NOT_IN_EXPORT: Skip = {
 
 export const UNWANTED: Skip = { cause: '--no-files excludes it', remedy: null };
 
+export const LOSS_IS_FINAL =
+  'A later import cannot add a skipped file or message, even with higher limits. You would have to undo the import first, which works only for rooms in which nobody has posted.';
+
+export const HOW_TO_ACCEPT_LOSS = `To import only the rest, add --accept-loss. ${LOSS_IS_FINAL}`;
+
 /** Stops an import before the message of this file, where the next run continues. */
-export function stopAtFile({ name }: ArchiveFile, cause: string, remedy: string): ArchiveError {
+export function stopAtFile(
+  { name }: ArchiveFile,
+  cause: string,
+  remedy: string,
+  alternative = '',
+): ArchiveError {
   const what = safeLine(`the import stopped at the file ${name}, because ${cause}`);
   return new ArchiveError(
-    `${what}. Nothing imported so far is lost. ${remedy}. Then run the command again to resume.`,
+    `${what}. Nothing imported so far is lost. ${remedy}. Then run the command again to resume. ${alternative}`.trimEnd(),
   );
 }
 

@@ -358,7 +358,7 @@ describe('importing from Mattermost', () => {
       mattermostUser('ann', 'acme', ['plans']),
     ];
     await runImport(mattermost(...records));
-    await runImport(mattermost(team('beta'), ...records));
+    await runImport(mattermost(team('beta'), ...records), { same: ['ann'] });
     expect(rooms()).toEqual({ '#plans': 'open ann' });
   });
 });

@@ -172,7 +172,7 @@ export async function importInto(
       plan,
       importTargetFor(chat, archive, choices),
       () => undefined,
-    ).run();
+    ).run('what-fits');
   } finally {
     found.lines.close();
     await archive.close();

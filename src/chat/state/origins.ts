@@ -14,6 +14,14 @@ const idIn = (origin: string): string => origin.slice(origin.lastIndexOf(' ') + 
 /** The format and the workspace in the origin of a person or room, such as `slack T0001`. */
 export const workspaceOf = (origin: string): string => origin.split(' ', 2).join(' ');
 
+/** How the audit log names the export from which accounts were imported. */
+export const exportLabel = (workspace: string, fingerprint?: string): string =>
+  fingerprint === undefined ? workspace : `${workspace}, export ${fingerprint}`;
+
+/** The fingerprint in the note of such an audit entry; empty if it has none. */
+export const fingerprintIn = (note: string): string =>
+  /^from .*, export ([\da-f]+)(?:, as guests)?$/.exec(note)?.[1] ?? '';
+
 /** The ID that a user or conversation had in Slack; null if it came from elsewhere. */
 export const slackIdOf = (origin: string): string | null =>
   origin.startsWith('slack ') ? idIn(origin) : null;

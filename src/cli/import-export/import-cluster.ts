@@ -115,7 +115,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
    */
   async createAccounts(
     people: readonly PlannedPerson[],
-    chatOrigin: string,
+    from: string,
     role: AccountRole,
     onProgress: (people: number) => void,
   ): Promise<void> {
@@ -145,7 +145,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
       if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
       await this.#request('/import/people', {
-        from: chatOrigin,
+        from,
         people: batch,
         ...(role === 'guest' && { asGuests: true }),
       });

@@ -3,7 +3,7 @@
  * 1. Open the export (`Archive`), and fetch the cluster's accounts, rooms and limits (`ImportFacts`).
  * 2. Decide which account and room each person and channel becomes (`Plan`).
  * 3. Read all messages once (`Survey`), and compare them with any earlier import (`Differences`).
- * 4. Print a report, or with `--yes` run the import. `--complete` first checks that nothing would be lost.
+ * 4. Print a report, or with `--yes` check that nothing would be lost, and run the import.
  * `--restrict` instead removes access that the export does not grant, and `--undo` removes an import. An
  * origin is the ID that a chat or conversation had in its export.
  */
@@ -32,7 +32,6 @@ import {
 import { findNewMembers } from '../../import-export/new-members.ts';
 import { planFor, type Choices, type Plan } from '../../import-export/plan.ts';
 import {
-  COMPLETE_IMPORT,
   countWithNoun,
   findExcesses,
   lossSections,
@@ -41,6 +40,7 @@ import {
   section,
   type CommandFormatter,
 } from '../../import-export/report.ts';
+import { HOW_TO_ACCEPT_LOSS, LOSS_IS_FINAL } from '../../import-export/skipped-files.ts';
 import { openArchive, survey, type Survey } from '../../import-export/survey.ts';
 import type { ImportFacts } from '../../chat/views/export-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
@@ -58,8 +58,8 @@ import { undoImport } from './undo-import.ts';
 export interface ImportOptions extends ClusterOptions {
   /** Carry out the import or the undo. Without it, the command only prints a report. */
   readonly yes?: boolean;
-  /** Stop before anything is skipped that a remedy could save. */
-  readonly complete?: boolean;
+  /** Skip what a remedy could save, instead of stopping. */
+  readonly acceptLoss?: boolean;
   /** The existing accounts that belong to the people of the same names in the export. */
   readonly same?: string;
   /** The export's guests who get an account, or `all`. */
@@ -264,7 +264,7 @@ async function importAndReport(
 ): Promise<number> {
   const { archive, plan, options, commands } = job;
   const { survey: surveyed } = forecast;
-  if (options.complete === true) await refuseIfIncomplete(job, cluster, forecast);
+  if (options.acceptLoss !== true) await refuseIfIncomplete(job, cluster, forecast);
 
   // This comes before the import, so that users who lose access cannot read the new messages.
   const { lost = NOTHING_LOST } = expected;
@@ -287,7 +287,7 @@ async function importAndReport(
 
   // A `written` gap is permanent. Any other room that missed messages takes them in a later run.
   const permanentGaps = gaps.filter(({ reason }) => reason === 'written');
-  if (options.complete !== true || result.changedRooms.length <= permanentGaps.length) return EXIT.ok;
+  if (options.acceptLoss === true || result.changedRooms.length <= permanentGaps.length) return EXIT.ok;
   printError(
     "conclave: some messages were not added. Check the nodes' clocks, and run the command again to add them.",
   );
@@ -300,14 +300,14 @@ async function refuseIfIncomplete(
   cluster: ImportCluster,
   forecast: Forecast,
 ): Promise<void> {
-  // An interrupted run with `--complete` may itself have left out files that are gone or unwanted.
+  // An interrupted run may itself have left out files that are gone or unwanted.
   const wanted = forecast.filesLeftOut.filter(({ file }) => forecast.survey.wantsFile(file));
   const filesLeftOut = (await areAllGone(wanted, cluster)) ? [] : wanted;
 
   const found = obstacles({ ...forecast, filesLeftOut }, commands);
   if (found.length === 0) return;
 
-  const advice = 'Fix this, and run the command again. To accept the loss instead, omit --complete.';
+  const advice = `Fix this, and run the command again. ${HOW_TO_ACCEPT_LOSS}`;
   throw new CliError(
     ['nothing was imported, because the import would be incomplete.', ...found, advice].join('\n'),
   );
@@ -323,12 +323,17 @@ const needsSameOption = ({ plan, options }: Job): boolean =>
   plan.ambiguousNames.length > 0 && options.same === undefined;
 
 function howToImport(job: Job, forecast: Forecast, guestProblems: readonly string[]): string {
-  const { commands } = job;
-  const hasProblems = obstacles(forecast, commands).length + guestProblems.length > 0;
-  const warning = hasProblems ? 'Fix the problems above first. ' : '';
+  const { commands, options } = job;
+  const acceptsLoss = options.acceptLoss === true;
+  const wouldLose = obstacles(forecast, commands).length > 0;
+
+  let warning = wouldLose && acceptsLoss ? `${LOSS_IS_FINAL} ` : '';
+  if (guestProblems.length > 0 || (wouldLose && !acceptsLoss)) warning += 'Fix the problems above first. ';
+
+  const flags = acceptsLoss ? '--yes --accept-loss' : '--yes';
   return needsSameOption(job)
-    ? `${warning}To import them as different people: ${commands.importAgain(`--same nobody ${COMPLETE_IMPORT}`)}`
-    : `${warning}To import: ${commands.importAgain(COMPLETE_IMPORT)}`;
+    ? `${warning}To import them as different people: ${commands.importAgain(`--same nobody ${flags}`)}`
+    : `${warning}To import: ${commands.importAgain(flags)}`;
 }
 
 /** Compares the export with the cluster, as it is after the `lost` rights are revoked. */
@@ -372,7 +377,7 @@ async function runImport(
   );
 
   try {
-    return await run.run(options.complete === true ? 'complete' : 'what-fits');
+    return await run.run(options.acceptLoss === true ? 'what-fits' : 'complete');
   } catch (error) {
     // The run that resumes finds the accounts in place, and so does not mention their passwords.
     progress.end();
@@ -453,7 +458,7 @@ function summaryLines(
 
 /** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
-  // An account whose email address differs in this export may be another person's, which decides its access.
+  // An account whose email address differs or is missing may be another person's, which decides its access.
   if (plan.mailChanges.length > 0 && options.same === undefined)
     throw new CliError(`nothing was changed. ${sameNamePrompt(plan)}`);
 

@@ -65,7 +65,7 @@ export async function uploadFile(
 ): Promise<UploadedFile | Skip> {
   if (file.bytes > context.maxSenderBytes) {
     const command = `npx --no conclave limits filesOfSenderMB=${Math.ceil(file.bytes / MIB)}`;
-    const fix = `Raise that with "${command}", or lower fileMB to skip such files`;
+    const fix = `Raise that with "${command}", or lower fileMB and add --accept-loss to skip such files for good`;
     throw stopAtFile(file, 'it exceeds the allowance of one sender', fix);
   }
 

@@ -25,7 +25,7 @@ interface Workspace {
   readonly path: string;
 }
 
-/** Imports a copy with the `damage` first, and then the intact export. `isComplete` adds `--complete`. */
+/** Imports a copy with the `damage`, and then the intact export. `isComplete` omits `--accept-loss`. */
 export async function importChat(operator: Operator, choices: Choices<'import'>): Promise<void> {
   const { world, subject } = operator;
   const { site } = world;
@@ -39,7 +39,7 @@ export async function importChat(operator: Operator, choices: Choices<'import'>)
     path: join(site.desk, 'slack.zip'),
   };
   const zip = await zipOf(workspace);
-  const args = ['import', workspace.path, '--yes', ...(choices.isComplete ? ['--complete'] : [])];
+  const args = ['import', workspace.path, '--yes', ...(choices.isComplete ? [] : ['--accept-loss'])];
 
   if (choices.damage !== 'none') {
     world.note(`(the ${choices.damage} of the export is damaged)`);
@@ -100,7 +100,7 @@ async function importDamaged(
   check(!stdout.includes(DELETE_ADVICE), 'the command advises deleting an export that it could not read');
   if (code !== 0) return;
 
-  check(!args.includes('--complete'), '--complete has skipped something');
+  check(args.includes('--accept-loss'), 'the import has skipped something without --accept-loss');
   check(stdout.includes('--undo'), 'the command does not say how to get the rest');
   await undo(operator, workspace);
 }

@@ -51,7 +51,7 @@ export class Operator {
     mkdirSync(folder);
     writeFileSync(join(folder, 'import.jsonl'), text);
 
-    await this.#run('import', folder, '--yes', '--complete', '--same', accounts.join(','));
+    await this.#run('import', folder, '--yes', '--same', accounts.join(','));
     rmSync(folder, { recursive: true });
   }
 
