@@ -120,8 +120,24 @@ describe('a backup with a damaged and a missing file', () => {
     expect(verified.stderr).toContain('Missing files: b.bin.\nDamaged files: a.bin.\n');
   });
 
-  it('is restored without them, and restore names both', async () => {
-    const restored = await conclave.exits(0, cluster, 'restore', 'mon', '--data', 'restored');
+  it('is refused by restore, which names both and creates no cluster', async () => {
+    const { stderr } = await conclave.exits(2, cluster, 'restore', 'mon', '--data', 'restored');
+    expect(stderr).toMatch(
+      /2 files would be lost.\nMissing files: b.bin.\nDamaged files: a.bin.[^]*--accept-loss/,
+    );
+    expect(existsSync(at('restored', 'n1'))).toBe(false);
+  });
+
+  it('is restored without them with --accept-loss', async () => {
+    const restored = await conclave.exits(
+      0,
+      cluster,
+      'restore',
+      'mon',
+      '--data',
+      'restored',
+      '--accept-loss',
+    );
     expect(restored.stdout).toContain('It includes 1 file.\nMissing files: b.bin.\nDamaged files: a.bin.\n');
     expect(readdirSync(at('restored', 'n1', 'files'))).toEqual([ids[LONG_NAME]]);
   });

@@ -12,6 +12,7 @@ import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MIB } from '../../src/base/units.ts';
 import { LinkedFiles } from '../../src/cli/import-export/linked-files.ts';
+import { encodeLostFiles, lostFilesNote } from '../../src/node/backups/backup-files.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { ScratchFolder, mattermostWith, type Contents } from '../import-export/export-fixtures.ts';
 import { conclave } from '../support/conclave.ts';
@@ -29,7 +30,7 @@ afterEach(() => vi.restoreAllMocks());
 afterAll(() => cluster.remove());
 
 async function importCompletely(exitCode: number, path: string, ...options: readonly string[]) {
-  const result = await conclave.exits(exitCode, cluster, 'import', path, '--yes', '--complete', ...options);
+  const result = await conclave.exits(exitCode, cluster, 'import', path, '--yes', ...options);
   return result.stdout + result.stderr;
 }
 
@@ -71,19 +72,19 @@ function slackRefuses(...names: readonly string[]): void {
   });
 }
 
-describe('import --complete', () => {
+describe('import', () => {
   it('writes nothing while limits are exceeded, and names the commands that raise them', async () => {
     const words = 'limits historyLines=20 fileMB=1 filesMB=2 filesOfSenderMB=2'.split(' ');
     await conclave(cluster, ...words);
     // A file that two messages share is stored twice.
     const messages = [...texts(30), withFile('F012AB', 'a.bin'), withFile('F012AB', 'a.bin')];
     const path = workspace('large', messages, { '__uploads/F012AB/a.bin': Buffer.alloc(MIB + 1) });
-    expect(await conclave(cluster, 'import', path)).toMatch(
-      /Fix the problems above first.*--yes --complete\n$/,
-    );
+    expect(await conclave(cluster, 'import', path)).toMatch(/Fix the problems above first.*--yes\n$/);
 
     const refusal = await importCompletely(2, path);
     expect(refusal).toMatch(/historyLines=[^]*fileMB=[^]*filesMB=[^]*filesOfSenderMB=/);
+    expect(refusal).toContain('add --accept-loss. A later import cannot add a skipped file');
+    expect(await importCompletely(2, path, '--complete')).toBe(refusal);
     expect(await conclave(cluster, 'users', 'list')).not.toContain('large');
 
     await followAdvice(refusal);
@@ -113,7 +114,9 @@ describe('import --complete', () => {
   it('passes a file that is gone, stops at a refused link, and continues there', async () => {
     const path = workspace('links', [withFile('F1', 'gone.txt'), withFile('F2', 'late.txt')]);
     slackRefuses('late.txt');
-    expect(await importCompletely(2, path)).toContain('stopped at the file late.txt, because it was refused');
+    expect(await importCompletely(2, path)).toMatch(
+      /stopped at the file late.txt, because it was refused.*--accept-loss. A later import cannot/,
+    );
 
     slackRefuses();
     expect(await importCompletely(0, path)).toMatch(/^Imported 1 message[^]*left out 1 file: gone\.txt/);
@@ -126,17 +129,17 @@ describe('import --complete', () => {
   });
 });
 
-describe('a plain import that loses something', () => {
+describe('import --accept-loss', () => {
   it('prints the causes, and commands that get the rest', async () => {
     await conclave(cluster, 'limits', 'historyLines=40');
     const path = workspace('lossy', [...texts(50), withFile('F1', 'a.txt')]);
     slackRefuses('a.txt');
-    const output = await conclave(cluster, 'import', path, '--yes');
+    const output = await conclave(cluster, 'import', path, '--yes', '--accept-loss');
     expect(output).toMatch(/historyLines=[^]*because it was refused: a\.txt[^]*--undo/);
     expect(output).not.toContain(DELETE_ADVICE);
 
     slackRefuses();
-    expect(await conclave(cluster, 'import', path, '--yes')).toMatch(
+    expect(await conclave(cluster, 'import', path, '--yes', '--accept-loss')).toMatch(
       /left out 1 file: a\.txt[^]*keep the export/,
     );
     expect(await importCompletely(2, path)).toContain('left out 1 file: a.txt');
@@ -194,7 +197,7 @@ describe('files', () => {
     expect([folder, join(folder, saved)].map((it) => statSync(it).mode & 0o077)).toEqual([0, 0]);
   });
 
-  it('fail an export if their copy is damaged, and only cause a warning if it is absent', async () => {
+  it('fail an export if their copy is damaged or absent, unless the loss is accepted or listed', async () => {
     await importCompletely(
       0,
       workspace('rot', [withFile('F012AB', 'rot.txt')], { '__uploads/F012AB/a': 'fresh' }),
@@ -204,13 +207,19 @@ describe('files', () => {
     await conclave(cluster, 'backup', backup);
     writeFileSync(join(`${backup}.files`, id), 'stale');
 
-    const exportWarning = async (code: number) =>
-      (await conclave.exits(code, cluster, 'export', backup, zip)).stderr;
+    const exportWarning = async (code: number, ...flags: readonly string[]) => {
+      rmSync(zip, { force: true });
+      return (await conclave.exits(code, cluster, 'export', backup, zip, ...flags)).stderr;
+    };
     expect(await exportWarning(1)).toContain('Damaged files: rot.txt.');
     expect(readFileSync(zip).includes('stale')).toBe(false);
+    expect(await exportWarning(0, '--accept-loss')).toContain('Damaged files: rot.txt.');
 
-    rmSync(zip);
     rmSync(join(`${backup}.files`, id));
-    expect(await exportWarning(0)).toContain('Missing files: rot.txt.');
+    expect(await exportWarning(1)).toMatch(/Missing files: rot.txt.[^]*--accept-loss/);
+    expect(await exportWarning(0, '--accept-loss')).toContain('Missing files: rot.txt.');
+
+    writeFileSync(lostFilesNote(backup), encodeLostFiles([{ id, name: 'rot.txt' }]));
+    expect(await exportWarning(0)).toContain('no node had when the backup was made: rot.txt.');
   });
 });

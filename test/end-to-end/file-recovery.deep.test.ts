@@ -95,6 +95,20 @@ describe('uploaded files after data loss', () => {
     for (const node of cluster.ids) await untilNodeHasFiles(node, sent);
   });
 
+  it('are lost by conclave recover only with --accept-loss', async () => {
+    await launchWithFiles();
+    await cluster.killAll();
+    for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });
+    rmSync(join(cluster.dataDir('n2'), 'files'), { recursive: true });
+
+    const refused = await conclave.exits(1, cluster, 'recover', '--yes');
+    expect(refused.stdout).toMatch(
+      /Missing files: [^]*Nothing was changed[^]*recover n2 --yes.* --accept-loss/,
+    );
+    const recovered = await conclave.exits(0, cluster, 'recover', '--yes', '--accept-loss');
+    expect(recovered.stdout).toMatch(/A new cluster is ready[^]*These files were left out/);
+  });
+
   it('survive conclave recover after two of three nodes are lost', async () => {
     const sent = await launchWithFiles();
     await cluster.killAll();

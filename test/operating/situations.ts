@@ -27,6 +27,11 @@ const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   'snapshot --ask': 'it finds the nodes as for backup',
   'users --ask': 'it finds the nodes as for backup',
   'import --ask': 'it finds the nodes as for backup',
+  'restore --accept-loss': 'only a run that loses a file passes it, as backup-files.ci.test.ts always does',
+  'recover --accept-loss':
+    'only a run that loses a file passes it, as file-recovery.deep.test.ts always does',
+  'import --complete': 'it has no effect',
+  'export --accept-loss': 'it only changes the exit code, which complete-transfers.ci.test.ts covers',
   'import --same': 'it only changes the plan, which test/import-export covers',
   'import --guests': 'it only changes the plan',
   'import --as-guests': 'it only marks the new accounts, which import-guests.ci.test.ts covers',
@@ -115,7 +120,11 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
     troubles: ['node-down'],
     choices: { damage: 'file', isComplete: true },
   },
-  'import finds a damaged text': { layouts: ['a'], troubles: ['low-disk'], choices: { damage: 'text' } },
+  'import finds a damaged text': {
+    layouts: ['a'],
+    troubles: ['low-disk'],
+    choices: { damage: 'text', isComplete: false },
+  },
   'export finds a damaged file': {
     layouts: ['a', 'abc'],
     troubles: [],

@@ -5,6 +5,7 @@ import type { CheckedFiles } from '../../node/backups/backup-files.ts';
 import type { RestoredFiles } from '../../node/backups/restore-files.ts';
 import { filesText } from '../../status/file-copies.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
+import { CliError } from '../output.ts';
 
 /** The most names in one sentence. A backup without its folder can lack many thousands of files. */
 const MAX_NAMES = 200;
@@ -46,6 +47,21 @@ export const describeFaults = ({ missing, damaged, unreadable }: CheckedFiles): 
   ...nameFiles('Damaged files', damaged),
   ...nameFiles('Unreadable files', unreadable),
 ];
+
+/** Describes the files that a new cluster would lack. `source` is where they were looked for. */
+export const describeExpectedLoss = (files: CheckedFiles, source: string): readonly string[] => [
+  ...describeFaults(files),
+  `They were expected in ${source}.`,
+  ...(files.unreadable.length === 0 ? [] : [UNREADABLE_ADVICE]),
+];
+
+/** @throws {CliError} if an intact file could not be copied into the draft of a new cluster. */
+export function assertAllCopied({ notCopied, problem }: RestoredFiles): void {
+  if (problem === null) return;
+  throw new CliError(
+    `no cluster was created, because ${filesText(notCopied.length)} could not be copied (${problem}): ${listNames(notCopied)}. Correct that error, and run the command again. To continue without those files, add --accept-loss.`,
+  );
+}
 
 /** Counts the restored files, and names all others. `source` is where they were looked for. */
 export function describeRestoredFiles(files: RestoredFiles, source: string): readonly string[] {

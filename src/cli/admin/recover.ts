@@ -11,7 +11,7 @@ import {
   type FolderChat,
   type FolderEnd,
 } from '../../node/backups/saved-chat.ts';
-import { filesOf, findFiles } from '../../node/backups/backup-files.ts';
+import { faultyFiles, filesOf, findFiles } from '../../node/backups/backup-files.ts';
 import { asStored } from '../../node/backups/saved-views.ts';
 import { restoreFiles } from '../../node/backups/restore-files.ts';
 import {
@@ -27,7 +27,7 @@ import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
 import { readerCredentials } from '../api/credentials.ts';
 import { oldFoldersOf, refuseHalfPublished, refuseMountPoint } from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
-import { describeRestoredFiles } from './describe-files.ts';
+import { assertAllCopied, describeExpectedLoss, describeRestoredFiles } from './describe-files.ts';
 import { accessRightsReminder, describeReopened } from './reopened-accounts.ts';
 import { adoptTree } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
@@ -50,11 +50,16 @@ import { assertCanStopBefore, describeDropped, warnUnlessFailsAt } from './recov
 
 export interface RecoverOptions extends StartOptions {
   readonly yes?: boolean;
+  /** Recover even if this machine lacks uploaded files. */
+  readonly acceptLoss?: boolean;
   /** The comma-separated nodes to abandon. */
   readonly without?: string;
   /** The index of the first log entry to drop. */
   readonly before?: number;
 }
+
+const LOST_FILES_ADVICE =
+  'If another machine or a backup has those files, copy them into that folder first. --accept-loss recovers without them.';
 
 /**
  * `conclave recover [ID]`: creates a new cluster from one node's data. Without `--yes`, it only reports what
@@ -90,10 +95,21 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const survivors = possibleSurvivors(reported.members, answers, localNodes);
   for (const survivor of survivors) printLines(`${survivor.node} ${survivor.what}.`);
 
+  // The newest log may refer to files that only another node of this machine has. An interrupted attempt may
+  // already have renamed that node's folder.
+  const otherFolders = config.nodes
+    .map((configured) => nodeDataDir(config, configured.id))
+    .flatMap((nodeFolder) => [nodeFolder, ...oldFoldersOf(nodeFolder)])
+    .filter((other) => other !== path);
+  const found = await findFiles(filesOf(reported), filesFolder(path), otherFolders.map(filesFolder));
+  const losesFiles = faultyFiles(found.checked).length > 0;
+  if (losesFiles) printLines(...describeExpectedLoss(found.checked, filesFolder(path)), LOST_FILES_ADVICE);
+
   // A dry run has now reported the data, and must not advise a command that would be refused.
   for (const local of localFolders) refuseMountPoint(local.path);
 
-  if (options.yes !== true || !areAllAbandoned(survivors, options.without)) {
+  const isConfirmed = options.yes === true && areAllAbandoned(survivors, options.without);
+  if (!isConfirmed || (losesFiles && options.acceptLoss !== true)) {
     const condition =
       options.before === undefined
         ? 'a majority of the nodes has permanently lost its data'
@@ -101,19 +117,12 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     printLines(
       '',
       `Nothing was changed. If ${condition}, create a new cluster from the data of ${node}:`,
-      `  ${confirmationCommand(node, survivors, config, options)}`,
+      `  ${confirmationCommand(node, survivors, config, options)}${losesFiles ? ' --accept-loss' : ''}`,
       ...withoutFlagWarning(survivors),
       'The old data folders are renamed, not deleted. On other machines, move the old data folders away before you start the nodes.',
     );
     return EXIT.failed;
   }
-
-  // The newest log may refer to files that only another node of this machine has. An interrupted attempt may
-  // already have renamed that node's folder.
-  const otherFolders = config.nodes
-    .map((configured) => nodeDataDir(config, configured.id))
-    .flatMap((nodeFolder) => [nodeFolder, ...oldFoldersOf(nodeFolder)])
-    .filter((other) => other !== path);
 
   // The new cluster begins in the data's version. If that is below the floor, its first leader raises it.
   const chat = await asStored(reported, () => readChat(path, options.before));
@@ -121,8 +130,8 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   // Link the uploaded files from the old folders into the new one, which gets the old one's owner.
   const { files, oldPaths } = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, node, draft);
-    const found = await findFiles(filesOf(chat), filesFolder(path), otherFolders.map(filesFolder));
     const linked = await restoreFiles(found, draft, 'linked');
+    if (options.acceptLoss !== true) assertAllCopied(linked);
     adoptTree(draft, path);
 
     // Check that a node can load the result. The memory may not suffice for two copies of the chat.
@@ -143,7 +152,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     ...accessRightsReminder(`the data of ${node}`),
     nextSteps(config, node),
   );
-  return files.problem === null ? EXIT.ok : EXIT.failed;
+  return EXIT.ok;
 }
 
 /** Loads the chat of a folder, and prints what it has and lacks. */

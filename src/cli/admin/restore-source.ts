@@ -6,9 +6,11 @@ import { joinWithAnd } from '../../base/join-with-and.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import {
   backupFilesFolder,
+  faultyFiles,
   filesNotIntact,
   filesOf,
   readLostIds,
+  type CheckedFiles,
   type FoundFiles,
 } from '../../node/backups/backup-files.ts';
 import { readBackup, type SavedChat } from '../../node/backups/saved-chat.ts';
@@ -79,9 +81,11 @@ async function chooseInFolder(folder: string, options: string): Promise<string> 
 
   const commands: string[] = [];
   for (const backup of choice.intact.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))) {
-    const loss = await describeLoss(path, backup, choice);
+    const { checked } = await findCopies(locateBackup(join(path, backup.name)), backup.files);
+    const loss = describeLoss(backup, checked, choice);
+    const flag = faultyFiles(checked).length > 0 ? ' --accept-loss' : '';
     commands.push(
-      `  npx --no conclave restore ${shown(backup.name)}${options}   # this chat (${backup.summary}) ${loss}`,
+      `  npx --no conclave restore ${shown(backup.name)}${options}${flag}   # this chat (${backup.summary}) ${loss}`,
     );
   }
   const problem = `${folder} ${describeDoubt(choice)}. Run the command for the one that you want:`;
@@ -105,11 +109,11 @@ function describeDoubt({ intact, faulty }: RestoreChoice): string {
 }
 
 /** Says what restoring this backup loses of all that the folder has. */
-async function describeLoss(
-  folder: string,
+function describeLoss(
   backup: IntactBackup,
+  checked: CheckedFiles,
   { intact, faulty }: RestoreChoice,
-): Promise<string> {
+): string {
   const losses = intact.flatMap((other) => {
     if (other === backup) return [];
     if (!isSameCluster(other, backup)) return `what only ${visibleText(other.name)} has`;
@@ -117,7 +121,6 @@ async function describeLoss(
   });
   if (faulty.length > 0) losses.push('any later messages in the backups below');
 
-  const { checked } = await findCopies(locateBackup(join(folder, backup.name)), backup.files);
   const lacking = filesNotIntact(checked);
   if (lacking.length > 0) losses.push(`${filesText(lacking.length)} (${listNames(lacking)})`);
 

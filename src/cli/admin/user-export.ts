@@ -51,7 +51,7 @@ export async function printUserData(fetchPage: FetchPage, files: UserFiles | nul
 
   if (!isComplete)
     printError('warning: the export is incomplete, because the account was deleted meanwhile.');
-  if (files === null) return EXIT.ok;
+  if (files === null) return isComplete ? EXIT.ok : EXIT.failed;
 
   printError(files.summary);
   return isComplete && files.hasAll ? EXIT.ok : EXIT.failed;

@@ -6,7 +6,12 @@ import { countWithNoun, truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
 import { raiseForViews } from '../../node/backups/saved-views.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
-import { backupFilesFolder, checkBackupFiles, type CheckedFiles } from '../../node/backups/backup-files.ts';
+import {
+  backupFilesFolder,
+  checkBackupFiles,
+  faultyFiles,
+  type CheckedFiles,
+} from '../../node/backups/backup-files.ts';
 import { describeFaults, describeLost } from '../admin/describe-files.ts';
 import { refuseFolder } from '../admin/restore-source.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
@@ -14,10 +19,14 @@ import { absolutePath, locateBackup } from '../admin/backup-paths.ts';
 
 /**
  * `conclave export BACKUP FILE`: converts a backup to Mattermost's bulk import format. It contacts no node.
- * It fails if it had to leave out a damaged file, although it writes the rest.
+ * It fails if it had to leave out a file that the backup does not list as lost, although it writes the rest.
  * @throws {CliError} or {BackupError} if nothing was written.
  */
-export async function exportCommand(backup: string, file: string): Promise<number> {
+export async function exportCommand(
+  backup: string,
+  file: string,
+  { acceptLoss = false }: { readonly acceptLoss?: boolean } = {},
+): Promise<number> {
   const path = absolutePath(file);
   if (!existsSync(dirname(path)))
     throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
@@ -29,7 +38,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   const chat = raiseForViews(saved).exportViews();
   const folder = backupFilesFolder(snapshot);
   const checked = await checkBackupFiles(saved, snapshot);
-  if (checked.unreadable.length > 0)
+  if (checked.unreadable.length > 0 && !acceptLoss)
     throw new CliError(
       `the export failed, because a file of the chat cannot be read. ${describeFaults(checked).join(' ')} Check the permissions and the disk of ${folder}.`,
     );
@@ -67,14 +76,20 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   for (const [names, effect] of lostRestrictions)
     if (names.length > 0) printError(`warning: ${truncatedList(names)}: ${effect}.`);
 
-  // Absent files are no failure, because a script may export a backup without its folder of files.
-  return checked.damaged.some(({ id }) => missing.has(id)) ? EXIT.failed : EXIT.ok;
+  if (acceptLoss || !faultyFiles(checked).some(({ id }) => missing.has(id))) return EXIT.ok;
+  printError(`conclave: ${shownPath} lacks files. If that is intended, add --accept-loss.`);
+  return EXIT.failed;
 }
 
 /** Names the files that the export lacks. `checked` also has profile pictures, which no export includes. */
 function warnOfMissingFiles(ids: ReadonlySet<string>, checked: CheckedFiles, folder: string): void {
   const leftOut = (condition: keyof CheckedFiles) => checked[condition].filter(({ id }) => ids.has(id));
-  const faults = describeFaults({ ...checked, missing: leftOut('missing'), damaged: leftOut('damaged') });
+  const faults = describeFaults({
+    ...checked,
+    missing: leftOut('missing'),
+    damaged: leftOut('damaged'),
+    unreadable: leftOut('unreadable'),
+  });
   const where = leftOut('damaged').length > 0 ? 'damaged in or missing from' : 'missing from';
 
   printError(

@@ -143,13 +143,14 @@ describe('the inventory of a folder', () => {
 });
 
 describe('conclave restore FOLDER', () => {
-  it('restores the newest messages although their file is damaged, and names that file', async () => {
+  it('restores the newest messages without their damaged file only with --accept-loss', async () => {
     add(0, night(3));
     const [older, newest] = [add(1, night(2)), add(2, night(1), 'missing')];
     linkSync(copyIn(older), copyIn(newest));
     damage(copyIn(older));
 
-    const { code, stdout } = await restore('backups');
+    expect((await restore('backups')).stderr).toMatch(/nothing was restored[^]*Damaged files: plan\.pdf\./);
+    const { code, stdout } = await restore('backups', '--accept-loss');
     expect(code).toBe(0);
     expect(stdout).toMatch(/It has 3 accounts[^]*Damaged files: plan\.pdf\./);
   });

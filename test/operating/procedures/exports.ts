@@ -44,18 +44,20 @@ export async function exportChat(operator: Operator, { name, damages }: Choices<
       return hasFinished(attempt) ? 'again' : 'not-done';
     };
   };
-  const ownCause = (): RegExp | null => (hasDamagedFile(world, name) ? DAMAGED_FILES : null);
+  const ownCause = (): RegExp | null => (hasFaultyFile(world, name) ? FAULTY_FILES : null);
   await operator.persist({ node: subject, args, disk: folder, prepare, ownCause }, () => site.startMembers());
 }
 
-const DAMAGED_FILES = /Damaged files: /;
+const FAULTY_FILES = /(?:Damaged|Missing) files: /;
+
+const hasFaultyFile = ({ shelf }: World, backup: string): boolean => shelf.inspect(backup).faulty.length > 0;
 
 const hasDamagedFile = ({ shelf }: World, backup: string): boolean =>
   shelf.inspect(backup).faulty.some(({ id }) => existsSync(join(`${shelf.pathOf(backup)}.files`, id)));
 
 /** Whether `export` has written all that it could, and has printed its report. */
 const hasFinished = ({ code, stderr, interruption }: Attempt): boolean =>
-  code === 0 || (code === 1 && DAMAGED_FILES.test(stderr) && interruption !== 'output-fills');
+  code === 0 || (code === 1 && FAULTY_FILES.test(stderr) && interruption !== 'output-fills');
 
 /** A zip file with its final name must have the backup's posts, and exactly its intact files. */
 async function checkZip(world: World, backup: string, zip: string, attempt: Attempt): Promise<void> {
@@ -84,10 +86,8 @@ async function checkZip(world: World, backup: string, zip: string, attempt: Atte
     leftOut.filter((name) => !attempt.stderr.includes(name)),
     'the command does not name the missing files',
   );
-  if (!hasDamagedFile(world, backup)) return;
-
-  check(attempt.code !== 0, 'the command succeeds although a file is damaged');
-  world.reached.add('export finds a damaged file');
+  check(attempt.code !== 0 || faulty.length === 0, 'the command succeeds although a file is faulty');
+  if (hasDamagedFile(world, backup)) world.reached.add('export finds a damaged file');
 }
 
 /** The fields of a user's export that the checks read. */

@@ -68,7 +68,15 @@ export async function recover(operator: Operator, choices: Choices<'recover'>): 
   const folders = site.membersOn(node.machine).flatMap(foldersOf);
   const intact = ledger.allFiles.filter((file) => folders.some((folder) => hasFile(folder, file)));
   const borrowed = intact.filter((file) => !hasFile(node.dataFolder, file));
-  const outcome = await recoverFrom(operator, node, [...args, ...confirmation(toAbandon)], choices);
+  const confirmed = [...args, ...confirmation(toAbandon)];
+  const losesFiles = chosen.stdout.includes('--accept-loss');
+  if (losesFiles) await operator.expectRefusal(subject, confirmed, NOT_CONFIRMED, subject.machine.root);
+  const outcome = await recoverFrom(
+    operator,
+    node,
+    losesFiles ? [...confirmed, '--accept-loss'] : confirmed,
+    choices,
+  );
 
   await startFrom(world, node);
   const posts = namesOf(await world.user.history(node));
@@ -79,6 +87,7 @@ export async function recover(operator: Operator, choices: Choices<'recover'>): 
   const kept = files.filter((file) => intact.includes(file));
   const leftOut = files.filter((file) => !intact.includes(file));
   checkCopiedFiles(node, kept, leftOut, outcome);
+  check(losesFiles || leftOut.length === 0, 'the command has lost files without --accept-loss');
   if (kept.some((file) => borrowed.includes(file)))
     world.reached.add('recover finds a file only in another folder');
 

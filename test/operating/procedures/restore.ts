@@ -57,6 +57,12 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
   const intact = files.filter((file) => onShelf.includes(file));
   const leftOut = files.filter((file) => !onShelf.includes(file));
 
+  if (leftOut.some((file) => backup.faulty.includes(file))) {
+    await operator.expectRefusal(node, args, /nothing was restored[^]*--accept-loss/, movedAway);
+    check(!(await node.start()), 'the node starts without a chat, although its restore was refused');
+    args.push('--accept-loss');
+  }
+
   const prepare: Task['prepare'] = async () => {
     // An attempt that failed late has left a cluster, and the message says to move that away.
     rmSync(node.dataFolder, { recursive: true, force: true });
