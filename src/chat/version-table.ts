@@ -251,6 +251,7 @@ export const VERSIONS = [
       'recentSignIns', // Changing an account's credentials, or deleting it, always needs a recent sign-in.
       'chosenUsers', // Single sign-on creates accounts only once an operator has chosen whom it admits.
       'leaversInvitations', // Shutting a user out revokes the invitation with which they signed up.
+      'fixedFirstRooms', // No webhook's posts move to another room when it is deleted in its first.
       'keptRooms', // A room outlasts its last member, also where a full chat deletes its oldest data.
       'moreClients', // An account's limit of clients rises from the old default to the new one.
       'reservedNames', // The name of a deleted account or room is not free at once.

@@ -126,15 +126,14 @@ describe("Slack's client", () => {
   });
 
   it.each(['#board', '#no-such-room', 'C024BE91L'])(
-    'gets channel_not_found for %s, unless the code has one room',
+    'gets channel_not_found for %s, also if the code has one room',
     async (channel) => {
       const message = { channel, text: `for ${channel}` };
-      await expect(slack().chat.postMessage(message)).rejects.toMatchObject({
-        data: { error: 'channel_not_found' },
-      });
-
-      await slack(SINGLE).chat.postMessage(message);
-      expect(await lastLine('#ops')).toContain(message.text);
+      for (const client of [slack(), slack(SINGLE)])
+        await expect(client.chat.postMessage(message)).rejects.toMatchObject({
+          data: { error: 'channel_not_found' },
+        });
+      expect(await lastLine('#ops')).not.toContain(message.text);
     },
   );
 
@@ -327,7 +326,6 @@ describe("a webhook's own URL", () => {
   it.each([
     ['#dev', '#dev'],
     ['DEV', '#dev'],
-    ['#board', '#ops'],
   ])('posts a message for %s to %s', async (channel, room) => {
     expect(await postToHook(JSON.stringify({ channel, text: `to ${channel}` }))).toBe('200 ok');
     expect(await lastLine(room)).toContain(`to ${channel}`);

@@ -83,11 +83,12 @@ const MAKERS: Readonly<Record<SecretKind, Maker>> = {
 
   code: makeCode,
 
+  /** The code, the ID of an upload, and the name of the webhook's room. */
   async 'code and upload'(stage, user) {
     const { values, revoke } = await makeCode(stage, user);
     const headers = { authorization: `Bearer ${values[0]}` };
     const { text } = await ask(stage, { path: '/api/v4/files?filename=a.txt', body: 'a file', headers });
-    return { values: [`${values[0]} ${fileIdIn(text)}`], revoke };
+    return { values: [`${values[0]} ${fileIdIn(text)} ${user}`], revoke };
   },
 
   /** The code, the `ts` of a post, and the name of its room. */

@@ -55,6 +55,7 @@ const ROUNDS = 10;
 
 export class WebhookShares {
   readonly #stage: Stage;
+  readonly #roomByCode = new Map<string, string>();
   /** The address of the bystander's file. */
   #filePath = '';
 
@@ -131,13 +132,14 @@ export class WebhookShares {
     );
     if (between === 'keeps them' && round > 0) return codes;
 
+    const created = hooksIn(between === 'replaces their codes' ? 0 : round);
+    for (const [at, hook] of created.entries()) this.#roomByCode.set(codes[at]!, hook.split('|')[0]!);
+
     const deleted = between === 'deletes them, and adds others' && round > 0 ? hooksIn(round - 1) : [];
     await this.#stage.chat(
       logInAs(member),
       ...deleted.map((hook) => `unhook|${hook}`),
-      ...hooksIn(between === 'replaces their codes' ? 0 : round).map(
-        (hook, at) => `hook|${hook}|${codes[at]}`,
-      ),
+      ...created.map((hook, at) => `hook|${hook}|${codes[at]}`),
     );
     return codes;
   }
@@ -180,8 +182,7 @@ export class WebhookShares {
     const permit = await call('/api/files.getUploadURLExternal', { filename: 'a.txt', length: file.length });
     const upload = permit && (await call(`/files?ticket=${ticketIn(permit)}&name=a.txt`, file));
     if (upload === null) return false;
-    // A code with one room posts there, whatever the channel is.
-    const completion = { files: [{ id: fileIdIn(upload) }], channel_id: 'any' };
+    const completion = { files: [{ id: fileIdIn(upload) }], channel_id: this.#roomByCode.get(code) };
     return (await call('/api/files.completeUploadExternal', completion)) !== null;
   }
 

@@ -85,6 +85,7 @@ function createHooks(catchUp: () => Promise<void>) {
     views: () => ({
       hook: (key) =>
         creators.has(key) ? { ...STUB_HOOK, creator: accountIndex(1 + creators.get(key)!) } : null,
+      hookKeys: [],
       hasAccount: () => false,
     }),
     isCurrentWithin: () => catchUp().then(() => true),

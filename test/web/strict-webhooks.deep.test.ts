@@ -1,4 +1,4 @@
-/* Creates strict webhooks on the page and on the command line, and posts to them on a real node. */
+/* Creates webhooks on the page and on the command line, and posts to them on a real node. */
 
 import { expect, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
@@ -11,7 +11,7 @@ import { Person } from './person.ts';
 const CODE = 'a-code-from-mattermost';
 const OTHER_CODE = 'a-code-of-an-operator';
 
-it('a webhook refuses unknown rooms after the page adds a room, or with --strict (needs Chromium)', async () => {
+it('a webhook refuses unknown rooms whether the page or an operator creates it (needs Chromium)', async () => {
   const cluster = await RealCluster.launch({ nodes: 1 });
   onTestFinished(() => cluster.remove());
   const browser = await startChromium();
@@ -43,10 +43,9 @@ it('a webhook refuses unknown rooms after the page adds a room, or with --strict
     await form.getByRole('button', { name: 'Close' }).click();
   };
 
-  // With one room, the code still accepts any channel.
   await addOnPage('#ops');
-  expect(await post(CODE, '#hrr')).toBe(200);
-  await cluster.untilLogged('n1', 'webhook-fallback');
+  expect(await post(CODE, '#hrr')).toBe(400);
+  await ann.page.getByText('A post of this webhook was refused').first().waitFor();
 
   await addOnPage('#hr');
   expect([await post(CODE, '#hrr'), await post(CODE, '#hr')]).toEqual([400, 200]);
@@ -56,5 +55,4 @@ it('a webhook refuses unknown rooms after the page adds a room, or with --strict
 
   await webhooks('create', 'ops', 'backup', '--code', OTHER_CODE, '--strict');
   expect([await post(OTHER_CODE, '#hr'), await post(OTHER_CODE, '#ops')]).toEqual([400, 200]);
-  expect(await webhooks('list')).toMatch(/backup.*strict/);
 });

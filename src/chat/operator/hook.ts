@@ -41,14 +41,14 @@ export const hook = defineOperatorCommand('hook', {
       description:
         "an existing code or URL: one from Mattermost, or this webhook's own, to add the room to it",
     },
-    strict: optionalFlag('refuse posts for a room that the webhook does not have'),
+    strict: optionalFlag('has no effect, because every webhook is strict'),
   },
   secret: 'hook',
-  toFields: ({ room, name, strict }, key) => ({
+  toFields: ({ room, name }, key) => ({
     room: withRoomPrefix(room),
     name: hookOf(name),
     key,
-    ...(strict && { isStrict: true }),
+    isStrict: true,
   }),
   formatReply: ({ subject, secret, page }, { name }) =>
     `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,

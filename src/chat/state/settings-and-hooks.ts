@@ -161,8 +161,8 @@ export const Hook = record(
     /** The creator's bans at the time of `firstPost`, as `post-parts.ts` counts them. */
     creatorBans: addedWithDefault(0, whole),
     /**
-     * Set if the webhook is strict, and so refuses posts for a room that it does not have. A post that names
-     * no room is for this one. Unlike `room`, it stays when the webhook is deleted there.
+     * The room for posts that name none. Unlike `room`, it stays when the webhook is deleted there. A
+     * webhook from release 1.2 or earlier may lack it, and then uses `room`.
      */
     strictRoom: added(conversation),
   },

@@ -83,6 +83,11 @@ export class IntegrationViews {
     return pushServices(this.#state);
   }
 
+  /** The digests of all webhooks' codes. */
+  get hookKeys(): readonly string[] {
+    return Array.from(this.#state.hooks.values(), ({ key }) => key);
+  }
+
   /** The webhook whose secret code has this digest, or null. */
   hook(key: string): HookView | null {
     const [hook] = this.#state.hooksByKey.of(key);

@@ -37,6 +37,7 @@ export type HookFault = keyof typeof FAULTS;
 
 export class HookError extends Error {
   override readonly name = 'HookError';
+  readonly fault: HookFault;
   readonly hookStatus: number;
   readonly apiStatus: number;
   readonly slackError: string;
@@ -48,6 +49,7 @@ export class HookError extends Error {
     const isTemporary = fault === 'rate-limited' || fault === 'unavailable';
     super(isTemporary ? `${message} Send it again.` : message);
     [this.hookStatus, this.apiStatus, this.slackError, this.mattermostId] = FAULTS[fault];
+    this.fault = fault;
     this.isTemporary = isTemporary;
   }
 }

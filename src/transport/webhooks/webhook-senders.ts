@@ -28,7 +28,7 @@ import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 /** What the routes need of the node. */
 export interface HookSource {
   /** Read access to webhooks and accounts. */
-  readonly views: () => Pick<IntegrationViews, 'hook' | 'hasAccount'>;
+  readonly views: () => Pick<IntegrationViews, 'hook' | 'hookKeys' | 'hasAccount'>;
   /**
    * Waits until this node has applied everything acknowledged before the call. Resolves with false after
    * `ms`.

@@ -4,7 +4,7 @@
  *
  * Besides the text, a `TextBody` has `settings`, such as the `channel` to post to, and `channels`. Those are
  * all channels that the body names anywhere, even in broken JSON. They let the caller refuse a post that is
- * meant for a person.
+ * meant for another room or a person.
  *
  * The conversions are generators, which yield between their passes over a text (`webhook-turns.ts`).
  */

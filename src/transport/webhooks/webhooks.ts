@@ -59,6 +59,10 @@ export function addHookRoutes(
   lanes: BodyLanes,
 ): void {
   const services = hookServices(source, addresses);
+  app.get('/webhooks/refusals', admits('operators'), async () => ({
+    refusals: await services.refusals.list(),
+  }));
+
   void app.register((hooks, _options, registered) => {
     // The routes read the body themselves, because scripts send malformed JSON and wrong content types.
     hooks.removeAllContentTypeParsers();
@@ -109,14 +113,11 @@ function addHookRoute(routes: FastifyInstance, services: HookServices): void {
     const { text, messages = [], settings = {}, channels: channelsInBody = [] } = converted;
     const content = await withNamedUploads(services.uploads, sender, { text, messages, files: uploads });
 
-    // `channel` chooses the room. With `isLenient`, an unknown one means the webhook's first room. A post for
-    // a person, such as `@ann`, must not end up there. So `namedChannels` lists every recipient anywhere in
-    // the request, and the post is refused if one is a person.
+    // `channel` chooses the room. The post is refused if the request names another one anywhere.
     await services.poster.post(sender, {
       ...content,
       channel: typeof settings['channel'] === 'string' ? settings['channel'] : '',
       namedChannels: [...channelsInBody, ...channelsIn(Object(request.query))],
-      isLenient: true,
       thread: threadOfTs(settings),
     });
     return reply.type('text/html').send('ok');

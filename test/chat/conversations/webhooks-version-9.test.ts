@@ -19,10 +19,15 @@ describe('a strict webhook', () => {
   ])('can be requested with %s', (_, fields) => {
     const chat = new PostingChat(9);
     chat.createRoom('#den', 'ann');
-    expect(savedHook(chat).isStrict).toBe(false);
 
     chat.do('ann', { ...STRICT, ...fields });
-    expect(savedHook(chat, fields.key).isStrict).toBe(true);
+    const { firstRoom } = savedHook(chat, fields.key);
+
+    // It is strict if it remembers its first room after it was deleted there.
+    const { name, key } = { ...STRICT, ...fields };
+    chat.hook(name, key, '#den');
+    chat.do('ann', { kind: 'unhook', room: '#hall', name });
+    expect(savedHook(chat, key)).toMatchObject({ firstRoom, hasFirstRoom: false });
   });
 
   it('stays strict with a new code, and keeps the first room in which it was deleted', () => {
@@ -32,11 +37,25 @@ describe('a strict webhook', () => {
     chat.do('ann', { ...STRICT, room: '#den' });
     chat.do('ann', { kind: 'unhook', room: '#hall', name: 'ci' });
     chat.hook('ci', 'new', '#den');
-    expect(savedHook(chat, 'new')).toMatchObject({ isStrict: true, firstRoom, hasFirstRoom: false });
+    expect(savedHook(chat, 'new')).toMatchObject({ firstRoom, hasFirstRoom: false });
 
     chat.hook('ci', 'new');
     expect(savedHook(chat, 'new')).toMatchObject({ firstRoom, hasFirstRoom: true });
   });
+
+  it.each([
+    [12, true],
+    [13, false],
+  ])(
+    'is every webhook from version 13 on: under version %i, posts move to the next room: %s',
+    (version, moves) => {
+      const chat = new PostingChat(version);
+      chat.createRoom('#den', 'ann');
+      chat.hook('ci', 'k', '#den');
+      chat.do('ann', { kind: 'unhook', room: '#hall', name: 'ci' });
+      expect(chat.machine.integrations().hook('k')?.hasFirstRoom).toBe(moves);
+    },
+  );
 
   it('is unreadable under version 8', () => {
     const chat = new PostingChat(8);

@@ -164,6 +164,7 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   key: 'getter',
   contact: 'getter',
   services: 'getter',
+  hookKeys: 'getter',
   // The other fields are for the holder of the secret code.
   hook: (views) => views.hook('k1') !== null,
   roomTitle: (views, { account, room }) => views.roomTitle(account, room),

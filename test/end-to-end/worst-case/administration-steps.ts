@@ -112,6 +112,7 @@ export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   ),
   'GET /login/missing-factors': request(({ http }) => http('GET', '/login/missing-factors')),
   'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
+  'GET /webhooks/refusals': request(({ http }) => http('GET', '/webhooks/refusals')),
   'GET /login/expired': request(({ http }) => http('GET', '/login/expired')),
   'POST /login/required': request(({ http }) => http('POST', '/login/required', { required: 'on' })),
   'POST /login/unlink': request((it) => it.http('POST', '/login/unlink', { name: victim(0, it) })),

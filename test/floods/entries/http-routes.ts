@@ -78,12 +78,12 @@ const WEBHOOK_ENTRIES = [
   httpEntry(
     'POST /api/:method, files.completeUploadExternal with the token in its body',
     ({ secret }) => {
-      const [token, id] = secret.split(' ');
+      const [token, id, room] = secret.split(' ');
       const json = {
         token,
         files: [{ id, title: 'a' }],
         initial_comment: 'a',
-        channels: 'a',
+        channels: room,
         blocks: BLOCKS,
       };
       return { path: '/api/files.completeUploadExternal', content: { json } };

@@ -77,6 +77,7 @@ export async function startNode(options: Partial<HttpServerOptions> = {}, hooks:
     hooks: {
       views: () => ({
         hook: (key) => (keys.has(key) ? STUB_HOOK : null),
+        hookKeys: [],
         hasAccount: () => false,
       }),
       isCurrentWithin: async () => true,

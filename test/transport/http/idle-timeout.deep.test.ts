@@ -63,7 +63,7 @@ const partitionedNode: HttpServerOptions = {
     },
   }),
   hooks: {
-    views: () => ({ hook: () => (isHookKnown ? STUB_HOOK : null), hasAccount: () => false }),
+    views: () => ({ hook: () => (isHookKnown ? STUB_HOOK : null), hookKeys: [], hasAccount: () => false }),
     // Takes the longest time allowed.
     isCurrentWithin: (ms) =>
       new Promise((resolve) => {

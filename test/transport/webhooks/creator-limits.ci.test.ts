@@ -110,7 +110,7 @@ describe("a post over the limit of the webhook's creator", () => {
       source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
       admin: adminSourceWith(),
       hooks: {
-        views: () => ({ hook: () => hookOf(ANN, BOT), hasAccount: () => false }),
+        views: () => ({ hook: () => hookOf(ANN, BOT), hookKeys: [], hasAccount: () => false }),
         isCurrentWithin: async () => true,
         wallTimeMs: Date.now,
         nodeCommands: { submit: (_, done) => done('done', result) },

@@ -12,11 +12,13 @@ export const STUB_HOOK: HookView = {
     findPending: () => undefined,
     beginsWithFile: () => false,
     findEditable: () => undefined,
+    *lastRefusalNotice() {
+      yield;
+      return 0;
+    },
   },
-  isStrict: false,
   firstRoom: conversationIndex(3),
   hasFirstRoom: true,
-  hasSeveralRooms: false,
   ownRooms: () => [],
   findRoom: () => undefined,
   names: () => NO_NAMES,

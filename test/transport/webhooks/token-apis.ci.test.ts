@@ -64,6 +64,7 @@ function createNode({
     hooks: {
       views: () => ({
         hook: (key) => (key === KEY ? { ...STUB_HOOK, ...knownHook } : null),
+        hookKeys: [],
         hasAccount: () => false,
       }),
       // The node catches up with the leader.
@@ -163,17 +164,10 @@ describe('a node that lags', () => {
     expect(commands).toMatchObject([{ roomIndex: privateRoom }]);
   });
 
-  // A webhook with one room posts there whatever the channel is. With several, the node would have to guess.
-  it.each([
-    ['one room', 200, false],
-    ['several rooms', 503, true],
-  ])(
-    'answers a webhook that has %s with status %i, if it cannot catch up',
-    async (_, status, hasSeveralRooms) => {
-      const { post } = createNode({ hook: { hasSeveralRooms }, current: null });
-      expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(status);
-    },
-  );
+  it('answers a post for an unknown room with status 503, if it cannot catch up', async () => {
+    const { post } = createNode({ current: null });
+    expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(503);
+  });
 });
 
 describe('the arguments of chat.postMessage', () => {

@@ -56,7 +56,7 @@ async function expectPostsToWork({ post }: Awaited<ReturnType<typeof startNode>>
 it("the webhooks of one user share one bound, and cannot displace an operator's webhook", async () => {
   // `CODE` is an operator's webhook. Every other code is a webhook of the same user.
   const hook = (key: string) => ({ ...STUB_HOOK, creator: key === hookKeyOf(CODE) ? null : accountIndex(1) });
-  const node = await startNode({}, { views: () => ({ hook, hasAccount: () => false }) });
+  const node = await startNode({}, { views: () => ({ hook, hookKeys: [], hasAccount: () => false }) });
   const flood = await node.openMany(100, (index) => unfinished(`/hooks/code-${index}`));
 
   // Only 83 of the 100 fit.

@@ -1,9 +1,9 @@
 /*
  * Who sees a webhook's post, on all routes, with a stub in place of the chat.
  *
- * A webhook serves one or more rooms, and a post's `channel` chooses among them. A channel that names a
- * person, in Slack's or Mattermost's form, is refused, because a room would see a message that was meant to
- * be private. A node that does not know a code or a room first catches up with the leader.
+ * A webhook serves one or more rooms, and a post's `channel` chooses among them. Any other channel is
+ * refused, because a room would see a message that was meant for other people. A node that does not know a
+ * code or a room first catches up with the leader.
  */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -24,7 +24,6 @@ const OTHER_ROOM = conversationIndex(9);
 const ONE_ROOM = STUB_HOOK;
 const TWO_ROOMS: HookView = {
   ...ONE_ROOM,
-  hasSeveralRooms: true,
   findRoom: (name) => (['#dev', '#deployment'].includes(name.toLowerCase()) ? OTHER_ROOM : undefined),
 };
 
@@ -34,7 +33,6 @@ const TWO_ROOMS: HookView = {
  */
 function createNode(hook: HookView | null, current = hook) {
   const posts: { roomIndex: number; text: string }[] = [];
-  const warnings: string[] = [];
   let knownHook = hook;
   let catchUps = 0;
 
@@ -43,13 +41,16 @@ function createNode(hook: HookView | null, current = hook) {
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith(),
     hooks: {
-      views: () => ({ hook: (key) => (key === hookKeyOf(CODE) ? knownHook : null), hasAccount: () => false }),
+      views: () => ({
+        hook: (key) => (key === hookKeyOf(CODE) ? knownHook : null),
+        hookKeys: [],
+        hasAccount: () => false,
+      }),
       async isCurrentWithin() {
         catchUps += 1;
         knownHook = current;
         return true;
       },
-      warn: (_event, sentence) => warnings.push(sentence),
       wallTimeMs: Date.now,
       nodeCommands: {
         submit(command, done) {
@@ -65,7 +66,7 @@ function createNode(hook: HookView | null, current = hook) {
 
   const post = (url: string, payload: string | object, token = CODE) =>
     app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${token}` } });
-  return { post, posts, warnings, catchUps: () => catchUps };
+  return { post, posts, catchUps: () => catchUps };
 }
 
 const HOOK = `/hooks/${CODE}`;
@@ -123,8 +124,12 @@ const oddRequestsFor = (channel: string): readonly Request[] => [
   [MATTERMOST, { channel, message: 'hi' }],
 ];
 
-describe("a webhook's message for one person", () => {
+describe("a webhook's message for a person or an unknown room", () => {
   it.each([
+    '#hr',
+    'C04DEV0X1YZ',
+    'G04DEV0X1YZ',
+    'a1'.repeat(13),
     '@ben',
     '#@ben',
     'U04ANN0X1YZ',
@@ -144,7 +149,9 @@ describe("a webhook's message for one person", () => {
       for (const [url, body] of [...requestsFor(channel), ...oddRequestsFor(channel)]) {
         // An upload may list several channels.
         if (url === UPLOAD && channel.includes(',')) continue;
-        expect((await post(url, body)).body, JSON.stringify([url, body])).toContain('direct message');
+        expect((await post(url, body)).body, JSON.stringify([url, body])).toMatch(
+          /direct message|does not post to that room|the room is unclear/,
+        );
       }
       expect(posts).toEqual([]);
     }
@@ -152,15 +159,9 @@ describe("a webhook's message for one person", () => {
 });
 
 describe("the channel of a webhook's post", () => {
-  // A webhook with one room takes any channel that names no person.
   it.each([
     ['dev', TWO_ROOMS, OTHER_ROOM],
     ['DEPLOYMENT', TWO_ROOMS, OTHER_ROOM],
-    ['C04DEV0X1YZ', ONE_ROOM, FIRST_ROOM],
-    ['G04DEV0X1YZ', ONE_ROOM, FIRST_ROOM],
-    ['deployment', ONE_ROOM, FIRST_ROOM],
-    ['#DEPLOYMENT', ONE_ROOM, FIRST_ROOM],
-    ['a1'.repeat(13), ONE_ROOM, FIRST_ROOM],
   ])('finds a room on every route and in every spelling of the key: %s', async (channel, hook, room) => {
     const { post, posts } = createNode(hook);
     const requests = requestsFor(channel);
@@ -178,7 +179,7 @@ describe("the channel of a webhook's post", () => {
 
 describe("the keys of a webhook's body", () => {
   it.each([
-    [{ Channel: 'ops', Username: 'ci', Text: 'hi' }, 'hi'],
+    [{ Channel: '', Username: 'ci', Text: 'hi' }, 'hi'],
     [{ Text: 'other', text: 'hi' }, 'hi'],
     [{ Attachments: [{ Title: 'down', Fields: [{ Title: 'Host', Value: 'db1' }] }] }, 'down\nHost: db1'],
     [{ Text: 'sent {"channel":"@ben"}' }, 'sent {"channel":"@ben"}'],
@@ -287,21 +288,9 @@ describe("a webhook's JSON with values of the wrong type", () => {
   });
 });
 
-describe('a strict webhook', () => {
-  const STRICT = { ...TWO_ROOMS, isStrict: true };
-
-  it.each([true, false])(
-    'refuses an unknown room wherever it is named (several rooms: %s)',
-    async (hasSeveralRooms) => {
-      const node = createNode({ ...STRICT, hasSeveralRooms });
-      for (const [url, body] of [...requestsFor('#hr'), ...oddRequestsFor('#hr')])
-        expect((await node.post(url, body)).body).toMatch(/Nothing was posted|channel_not_found/);
-      expect(node.posts).toEqual([]);
-    },
-  );
-
+describe('a webhook with several rooms', () => {
   it('posts to its own rooms on all routes', async () => {
-    const node = createNode(STRICT);
+    const node = createNode(TWO_ROOMS);
     const requests = requestsFor('#dev');
     for (const [url, body] of requests) await node.post(url, body);
     await node.post(HOOK, 'hi');
@@ -312,17 +301,8 @@ describe('a strict webhook', () => {
   });
 
   it('refuses a post without a room after it was deleted in its first room', async () => {
-    const node = createNode({ ...STRICT, hasFirstRoom: false });
+    const node = createNode({ ...TWO_ROOMS, hasFirstRoom: false });
     expect((await node.post(HOOK, 'hi')).body).toContain('deleted in its first room');
     expect(node.posts).toEqual([]);
   });
-});
-
-it('a node warns once of a code whose posts fall back to the first room', async () => {
-  const node = createNode(TWO_ROOMS);
-  await node.post(HOOK, { channel: '#dev', text: 'hi' });
-  expect(node.warnings).toEqual([]);
-
-  for (const channel of ['#hr', '#hrr']) await node.post(HOOK, { channel, text: 'hi' });
-  expect(node.warnings).toEqual([expect.stringContaining('build-bot')]);
 });

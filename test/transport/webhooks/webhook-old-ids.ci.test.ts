@@ -2,6 +2,7 @@
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { NEWEST } from '../../../src/chat/version-table.ts';
+import { REFUSAL_NOTICE } from '../../../src/chat/views/refusal-notices.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { CODE, ImportedRooms } from '../../chat/views/imported-rooms.ts';
@@ -78,7 +79,7 @@ describe.each(ROUTES)('a post to %s', (url) => {
     rooms.importRoom('slack T1 C04ALL0X1YZ', '#hall', { entry: 'open' });
     const [existing, missing] = [await post(url, 'C04ALL0X1YZ', 'hi'), await post(url, 'C04NIL0X1YZ', 'hi')];
     expect([existing.statusCode, existing.body]).toEqual([missing.statusCode, missing.body]);
-    expect(posts.map(({ room }) => room)).toEqual(url === HOOK ? ['#ops', '#ops'] : []);
+    expect(posts).toEqual([{ room: '#ops', text: REFUSAL_NOTICE }]);
   });
 
   it('names users and rooms that were imported a moment ago, and no response has those names', async () => {

@@ -9,6 +9,7 @@ import { refused } from '../../../src/chat/state/result.ts';
 import { CreatorLimits } from '../../../src/transport/webhooks/creator-limits.ts';
 import type { ClientAddresses } from '../../../src/transport/http/http-gate.ts';
 import { HookPoster, type Post, type PostEdit } from '../../../src/transport/webhooks/webhook-poster.ts';
+import { HookRefusals } from '../../../src/transport/webhooks/webhook-refusals.ts';
 import { HookRooms } from '../../../src/transport/webhooks/webhook-rooms.ts';
 import { HookSenders, type HookSource } from '../../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
@@ -48,7 +49,13 @@ class Node {
       nodeCommands: { submit: (body, done) => this.#submit(body, done) },
     };
     this.#senders = new HookSenders(source, {} as ClientAddresses, () => 0);
-    this.#poster = new HookPoster(source, this.#senders, new HookRooms(this.#senders), this.creators);
+    this.#poster = new HookPoster(
+      source,
+      this.#senders,
+      new HookRooms(this.#senders),
+      this.creators,
+      new HookRefusals(source),
+    );
   }
 
   get sender() {

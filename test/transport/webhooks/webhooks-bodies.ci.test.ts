@@ -25,7 +25,14 @@ async function post(body: string | Buffer | object, type = FORM, account = 'ann'
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith(),
     hooks: {
-      views: () => ({ hook: () => STUB_HOOK, hasAccount: (name) => name === account }),
+      views: () => ({
+        hook: () => ({
+          ...STUB_HOOK,
+          findRoom: (name) => (['#dev', '#ops'].includes(name) ? STUB_HOOK.firstRoom : undefined),
+        }),
+        hookKeys: [],
+        hasAccount: (name) => name === account,
+      }),
       isCurrentWithin: async () => true,
       wallTimeMs: Date.now,
       nodeCommands: {
@@ -114,7 +121,7 @@ describe('the `channel` field of a webhook post', () => {
     expect(await post(body, type)).toMatch(/^400 .*direct message/);
   });
 
-  it.each(bodiesFor('#dev'))('is ignored if it names a room: %j', async (body, type) => {
+  it.each(bodiesFor('#dev'))('is not posted as text if it names an own room: %j', async (body, type) => {
     expect(await post(body, type)).toBe('hi');
   });
 });

@@ -34,6 +34,7 @@ function createNode(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTE
   const hooks: HookSource = {
     views: () => ({
       hook: (key) => (lookup === undefined && key === hookKeyOf(CODE) ? STUB_HOOK : null),
+      hookKeys: [],
       hasAccount: () => false,
     }),
     isCurrentWithin: async () => lookup === undefined,

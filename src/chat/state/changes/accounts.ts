@@ -126,7 +126,9 @@ export function removeHookBot(
   // `inEachRoom` returns a copy of the webhook for each of its rooms, so `first` is the new record.
   const first = inEachRoom(state, hook).find((it) => it.room !== room);
   if (first !== undefined) {
-    state.hooks.set(first);
+    // Posts that name no room were meant for the old first room, so they must not follow to the next.
+    const isFixed = state.rules >= VERSION_WITH.fixedFirstRooms;
+    state.hooks.set(isFixed ? { ...first, strictRoom: hook.strictRoom ?? hook.room } : first);
     state.hookRooms.delete(hookRoomKey(first));
     state.hookRooms.delete(hookRoomKey({ account: bot, room }));
     setMembership(state, { room, account: bot, membership: null });

@@ -60,8 +60,8 @@ export async function createPost(services: HookServices, sender: Sender): Promis
   const content = await withNamedUploads(services.uploads, sender, { ...draft, files });
 
   // `root_id` names the post to reply to. The reply stays in its thread, and is refused if the room lacks
-  // that post. `channel_id` chooses the room. `namedChannels` serves only to refuse a post that is for a
-  // person.
+  // that post. `channel_id` chooses the room. `namedChannels` serves only to refuse a post that names
+  // another one.
   const rootId = messageIdIn(body.root_id);
   const posted = await services.poster.post(sender, {
     ...content,

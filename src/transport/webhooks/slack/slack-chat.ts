@@ -36,7 +36,7 @@ export async function postMessage(services: HookServices, sender: Sender, args: 
   const content = await withNamedUploads(services.uploads, sender, { ...draft, files: [] });
 
   // `channel` chooses the room. `namedChannels` has every channel that the request names, and serves only to
-  // refuse a post that is meant for a person.
+  // refuse a post that names another one.
   const posted = await services.poster.post(sender, {
     ...content,
     channel,

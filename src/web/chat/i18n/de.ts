@@ -513,7 +513,6 @@ export const texts: Language['texts'] = {
   useExistingUrl: 'Vorhandene Adresse verwenden',
   existingUrl: 'Vorhandene Adresse oder Code',
   existingUrlHelp: 'Um diesen Raum zu einem deiner Webhooks hinzuzufügen, gib dessen Namen und Adresse ein. Um eine Adresse aus Mattermost zu behalten, gib sie mit einem neuen Namen ein.',
-  strictWebhookHelp: 'Ein Webhook mit mehreren Räumen lehnt Nachrichten für andere Räume ab.',
   badWebhookUrl: 'Gib eine Adresse ein, die mit /hooks/ und einem Code endet, oder nur den Code: 16 bis 128 Buchstaben, Ziffern, _ und -.',
   tryIt: 'Probier es in einem Terminal aus:',
   webhooks: 'Webhooks',

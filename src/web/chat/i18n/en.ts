@@ -520,7 +520,6 @@ export const texts = {
   useExistingUrl: 'Use an existing URL',
   existingUrl: 'Existing URL or code',
   existingUrlHelp: 'To add this room to a webhook that you created, enter its name and URL. To keep a URL from Mattermost, enter it with a new name.',
-  strictWebhookHelp: 'A webhook with several rooms refuses posts for any other room.',
   badWebhookUrl: 'Enter a URL that ends with /hooks/ and a code, or only the code: 16 to 128 letters, digits, _ and -.',
   tryIt: 'Try it in a terminal:',
   webhooks: 'Webhooks',

@@ -513,7 +513,6 @@ export const texts: Language['texts'] = {
   useExistingUrl: 'Usar una dirección existente',
   existingUrl: 'Dirección o código existente',
   existingUrlHelp: 'Para añadir esta sala a un webhook que hayas creado, escribe su nombre y su dirección. Para conservar una dirección de Mattermost, escríbela con un nombre nuevo.',
-  strictWebhookHelp: 'Un webhook con varias salas rechaza los mensajes para cualquier otra sala.',
   badWebhookUrl: 'Escribe una dirección que termine en /hooks/ y un código, o solo el código: de 16 a 128 letras, cifras, _ y -.',
   tryIt: 'Pruébala en un terminal:',
   webhooks: 'Webhooks',

@@ -513,7 +513,6 @@ export const texts: Language['texts'] = {
   useExistingUrl: 'Utiliser une adresse existante',
   existingUrl: 'Adresse ou code existant',
   existingUrlHelp: 'Pour ajouter ce salon à un webhook que vous avez créé, saisissez son nom et son adresse. Pour garder une adresse de Mattermost, saisissez-la avec un nouveau nom.',
-  strictWebhookHelp: 'Un webhook avec plusieurs salons refuse les messages pour tout autre salon.',
   badWebhookUrl: 'Saisissez une adresse qui se termine par /hooks/ et un code, ou le code seul : 16 à 128 lettres, chiffres, _ et -.',
   tryIt: 'Essayez-la dans un terminal :',
   webhooks: 'Webhooks',
