@@ -44,7 +44,6 @@ export async function makeBenchFolder(
   storage: Readonly<Record<string, number>> = {},
   peers: 'plain' | 'encrypted' = 'plain',
   heartbeatMs?: number,
-  limits: Readonly<Record<string, string>> = {},
 ): Promise<BenchFolder> {
   const ports = await reservePorts(nodeCount * PORTS_PER_NODE);
   const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
@@ -69,7 +68,7 @@ export async function makeBenchFolder(
     nodes,
     timings,
     storage,
-    limits: { ...RAISED_LIMITS, ...limits },
+    limits: RAISED_LIMITS,
     secretFile,
     signUp: 'open',
     // Most users of the benchmarks have no password, because hashing is slow.

@@ -56,7 +56,7 @@ export class ClusterSystem implements System {
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const releaseFlags = program === undefined ? NODE_FLAGS : await flagsOf(program);
     // The nodes run in the mode that Conclave ships with.
-    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs, { whenFull: 'refuse' });
+    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs);
 
     const logLines: string[] = [];
     const onLine = (node: string, line: string): void =>

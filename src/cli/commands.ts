@@ -412,7 +412,7 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .option('--cert <file>', 'path of the TLS certificate (PEM) on every machine; enables TLS for clients')
     .option('--key <file>', "path of the certificate's private key")
     .option('--data <folder>', 'data folder on every machine (default: ./data)')
-    .option('--invite-only', 'require an invitation to sign up, and print the first one (recommended)')
+    .option('--invite-only', 'no effect, because sign-up needs an invitation by default')
     .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
       finish((await import('./setup/init.ts')).initCommand(hosts, options)),

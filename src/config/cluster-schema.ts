@@ -67,7 +67,7 @@ export const SIGN_UP_MODES = ['open', 'invited'] as const;
 export const SignUpSchema = withScope('new-cluster', z.enum(SIGN_UP_MODES, oneOf(SIGN_UP_MODES)))
   .optional()
   .describe(
-    'Who can create an account from the first start on. open: anyone. invited: people with an invitation. Without this key, the variable CONCLAVE_SIGN_UP decides, and otherwise sign-up is open. Applies only to new clusters; after that, use conclave users registration.',
+    'Who can create an account from the first start on. open: anyone. invited: people with an invitation. Without this key, the variable CONCLAVE_SIGN_UP decides, and otherwise a cluster with a secret needs invitations. Applies once; after that, use conclave users registration.',
   );
 
 const hashError = 'must be the 32 hexadecimal digits that conclave init wrote';
@@ -77,7 +77,7 @@ const FirstInvitationSchema = withScope(
 )
   .optional()
   .describe(
-    'The hash of the invitation that conclave init --invite-only printed. It does not reveal the code. Applies only to new clusters whose signUp is invited.',
+    'The hash of the invitation that conclave init printed. It does not reveal the code. Applies only to new clusters that need invitations.',
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';

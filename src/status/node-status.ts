@@ -124,6 +124,8 @@ export interface NodeStatus {
    * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.
    */
   readonly openFiles: { readonly limit: number | null; readonly clients: number };
+  /** Advice for operators that is no warning, such as how to undo the switch to a safe default. */
+  readonly notices?: readonly string[];
   /** Present while no operator has turned push notifications on or off. */
   readonly pushUndecided?: true;
   /** When this node last sent a complete backup, ISO 8601. Null if it has no record of one. */

@@ -36,7 +36,12 @@ beforeAll(async () => {
   cluster = await RealCluster.launch({
     // Long timeouts, so that a busy machine causes no election.
     timings: { electionTimeoutMs: 6_000, nodeSilenceMs: 20_000, commandTimeoutMs: 20_000 },
-    limits: { mailboxMessages: 300, storedMessages: 3_000, connectionsPerAddress: 400 },
+    limits: {
+      mailboxMessages: 300,
+      storedMessages: 3_000,
+      connectionsPerAddress: 400,
+      whenFull: 'delete-oldest',
+    },
     // `strangers` is the configuration key of the abuse limits.
     strangers: { accountsPerHour: 10, trustedProxies: ['127.0.0.99'] },
     secret: newSecret(),

@@ -23,7 +23,11 @@ const DELETE_ADVICE = 'Delete it when you no longer need it.';
 let cluster: RealCluster;
 let scratch: ScratchFolder;
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nodes: 1, secret: newSecret() });
+  cluster = await RealCluster.launch({
+    nodes: 1,
+    secret: newSecret(),
+    limits: { whenFull: 'delete-oldest' },
+  });
   scratch = new ScratchFolder();
 });
 afterEach(() => vi.restoreAllMocks());

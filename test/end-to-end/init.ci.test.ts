@@ -69,7 +69,14 @@ it('conclave init creates a working cluster whose operator commands require its 
 it("conclave init leaves a trial cluster's data alone, and uses a folder of its own", async () => {
   mkdirSync(join(folder, 'data/n1'), { recursive: true });
   writeFileSync(join(folder, 'data/n1/identity.json'), '{}');
-  const stdout = await conclave({ folder }, 'init', '192.0.2.11', '192.0.2.12', '192.0.2.13');
+  const stdout = await conclave(
+    { folder },
+    'init',
+    '--invite-only',
+    '192.0.2.11',
+    '192.0.2.12',
+    '192.0.2.13',
+  );
   expect(stdout).toContain(`scp -rp ./cluster 192.0.2.12:${realpathSync(folder)}/\n`);
   expect(stdout).toContain(`cd ${realpathSync(folder)}/cluster && ${BIN} node n2   # on 192.0.2.12\n`);
   expect(statSync(join(folder, 'cluster/cluster.secret.json')).mode & 0o777).toBe(0o600);

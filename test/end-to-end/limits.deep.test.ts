@@ -35,7 +35,7 @@ async function onTerminal(typed: string, ...args: readonly string[]): Promise<Co
 
 describe('conclave limits', () => {
   beforeAll(async () => {
-    cluster = await RealCluster.launch({ nodes: 1 });
+    cluster = await RealCluster.launch({ nodes: 1, limits: { whenFull: 'delete-oldest' } });
     await untilLimitsAreSet();
     const ann = await cluster.connect('n1');
     for (const request of ['1|ann', 'create|#tea']) await ann.askAll(`#q|${request}`);

@@ -44,7 +44,6 @@ export function testUpgradedData(version: string, stored: () => StoredCluster): 
   const hasAdministrators = contents.version7 !== undefined;
   const hasRooms = contents.talk !== undefined;
   const hasVersion8 = contents.version8 !== undefined;
-  const hasVersion9 = contents.version9 !== undefined;
   const hasVersion11 = contents.version11 !== undefined;
   let storedChat: ChatState;
   let cluster: RealCluster;
@@ -75,11 +74,10 @@ export function testUpgradedData(version: string, stored: () => StoredCluster): 
     await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
   });
 
-  // Releases with version 9 were recorded with `refuse`. Earlier ones always deleted.
-  const whenFull = hasVersion9 ? 'refuse' : 'delete-oldest';
-  it(`keeps whenFull=${whenFull} on every node`, async () => {
+  // Releases before version 9 always deleted.
+  it('has whenFull=refuse on every node', async () => {
     for (const id of cluster.ids)
-      expect(await cluster.status(id)).toMatchObject({ whenFull, versions: { behaviour: NEWEST } });
+      expect(await cluster.status(id)).toMatchObject({ whenFull: 'refuse', versions: { behaviour: NEWEST } });
   });
 
   if (hasAdministrators)

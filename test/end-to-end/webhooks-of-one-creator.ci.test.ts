@@ -69,7 +69,7 @@ async function uploadUrl(hook: string): Promise<string> {
 const upload = (url: string): Promise<Response> => fetch(url, { method: 'POST', body: 'x' });
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nodes: 1 });
+  cluster = await RealCluster.launch({ nodes: 1, limits: { whenFull: 'delete-oldest' } });
   await conclave(cluster, 'limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');
 });
 

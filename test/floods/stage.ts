@@ -114,7 +114,7 @@ export class Stage {
       openAccounts: 'everywhere',
       signUp: 'open',
       tls: { certFile: certificate('first.pem'), keyFile: certificate('first.key.pem') },
-      limits: LIMITS,
+      limits: { ...LIMITS, whenFull: 'delete-oldest' },
       strangers: { commandsPerSecond: COMMANDS_PER_SECOND },
     });
     const configFile = join(this.#folder, 'cluster.config.json');

@@ -1,19 +1,17 @@
 /* The Raft node is a stub that always leads. A restart is a new `InitialUpgrade` on the same folder. */
 
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_CONVERSATION_LIMITS } from '../../src/chat/state/conversation.ts';
 import { FLOOR } from '../../src/chat/version-table.ts';
 import { InitialUpgrade, type InitialUpgradeParts } from '../../src/node/initial-upgrade.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const IN_FILE = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500 };
 /** The newest version of the stub's release. */
 const NEXT = FLOOR + 1;
-const FINISHED = { rules: NEXT, whenFull: 'refuse', limits: IN_FILE };
+const FINISHED = { rules: NEXT };
 
 function newCluster() {
   const folderPath = temporaryFolder();
-  const state = { rules: FLOOR, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS };
+  const state = { rules: FLOOR };
 
   /** Runs a node for a while. Only its first `commits` steps reach the log. */
   function run({
@@ -36,28 +34,12 @@ function newCluster() {
     };
     const machine = {
       newestBehaviour: newest,
-      conversations: () => state,
       get rulesVersion() {
         return state.rules;
       },
-      get whenFull() {
-        return state.whenFull;
-      },
-    };
-    const commands = {
-      submit: ({ mode }: { mode: string }, done: () => void) => commit({ whenFull: mode }, done),
-      limitConversations: (limits: object, done: () => void) => commit({ limits }, done),
     };
 
-    const parts = {
-      node,
-      machine,
-      commands,
-      folderPath,
-      limits: IN_FILE,
-      whenFull: 'refuse',
-      isSignUpSet: () => true,
-    };
+    const parts = { node, machine, folderPath };
     const upgrade = new InitialUpgrade(parts as unknown as InitialUpgradeParts);
     if (isFirstStart) upgrade.onBootstrap(clusterId!);
     for (const nowMs of [0, 1_000, 2_000]) upgrade.poll(nowMs);
@@ -77,7 +59,7 @@ describe('InitialUpgrade', () => {
     expect(empty.isUnderWay(3_000)).toBe(false);
   });
 
-  it.each([0, 1, 2, 3])('finishes after a restart if the leader died after %i steps', (commits) => {
+  it.each([0, 1])('finishes after a restart if the leader died after %i steps', (commits) => {
     const { state, run } = newCluster();
     run({ isFirstStart: true, commits });
     run({});
@@ -88,26 +70,11 @@ describe('InitialUpgrade', () => {
     const { state, run } = newCluster();
     state.rules = 1;
     run({ isFirstStart: true });
-    expect(state).toEqual({ rules: 1, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS });
+    expect(state).toEqual({ rules: 1 });
 
     state.rules = FLOOR;
     run({});
     expect(state).toEqual(FINISHED);
-  });
-
-  it('raises the version although an operator has already set the limits', () => {
-    const { state, run } = newCluster();
-    state.limits = IN_FILE;
-    run({ isFirstStart: true });
-    expect(state).toEqual({ ...FINISHED, whenFull: 'delete-oldest' });
-  });
-
-  it("keeps an operator's choice when a node returns that missed the end", () => {
-    const { state, run } = newCluster();
-    run({ isFirstStart: true, commits: 0 });
-    Object.assign(state, FINISHED, { whenFull: 'delete-oldest' });
-    run({});
-    expect(state.whenFull).toBe('delete-oldest');
   });
 
   it.each([

@@ -76,7 +76,6 @@ const CHAT_LIMITS = jsonSchema(LimitsBody).properties ?? {};
 /** The limits whose default is no single value. */
 const DEFAULT_NOTES: Readonly<Record<string, string>> = {
   memoryMB: 'default: set by `limits.stateHeapPercent`',
-  whenFull: 'default: `delete-oldest`, but `conclave init` and the supplied configuration files set `refuse`',
 };
 
 function chatLimits(): readonly string[] {

@@ -27,7 +27,7 @@ export const RECORDED_NODES: readonly RecordedNode[] = ['n1', 'n2', 'n3'].map((i
 const SETTINGS = {
   // Long timeouts, so that none expires on a busy machine.
   timings: { electionTimeoutMs: 5_000, nodeSilenceMs: 60_000, commandTimeoutMs: 60_000 },
-  limits: { clientsPerAccount: CLIENTS_PER_ACCOUNT },
+  limits: { clientsPerAccount: CLIENTS_PER_ACCOUNT, whenFull: 'delete-oldest' },
   // The smallest allowed segment size, because each segment is preallocated in full.
   storage: { segmentBytes: 65_536, trailingBytes: 0 },
 };

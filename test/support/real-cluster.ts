@@ -51,7 +51,7 @@ export interface RealClusterOptions {
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
   /** The cluster secret. With `host` or `publicUrl`, which need one, the default is a random secret. */
   readonly secret?: string;
-  /** With a secret, the file chooses open sign-up, unless this omits the key. */
+  /** The file chooses open sign-up, which a secret would otherwise end. This omits the key. */
   readonly signUp?: 'unset';
   /** Set it to `everywhere` if a cluster with a secret needs accounts without a password. */
   readonly openAccounts?: 'everywhere';
@@ -142,7 +142,7 @@ export class RealCluster {
       });
     const timings = { ...GENEROUS_TIMINGS, ...options.timings };
     const log = { segmentBytes: SEGMENT_BYTES, ...storage };
-    const signUp = secret === undefined || options.signUp === 'unset' ? undefined : 'open';
+    const signUp = options.signUp === 'unset' ? undefined : 'open';
     const { openAccounts } = options;
     writeFileSync(
       file,

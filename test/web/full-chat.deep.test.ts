@@ -194,7 +194,6 @@ describe('a full chat (needs Chromium)', () => {
     await cluster.kill('n1', 'SIGKILL');
     cluster.start('n1');
     await cluster.untilReady();
-    expect(await conclave(cluster, 'upgrade')).toContain('limits whenFull=refuse');
-    expect(await conclave.report(cluster, 'doctor')).toContain('limits whenFull=refuse');
+    expect(await conclave(cluster, 'limits')).toContain('whenFull=delete-oldest');
   });
 });

@@ -1,4 +1,4 @@
-/* The invitation whose link `conclave init --invite-only` prints. `node/initial-sign-up.ts` creates it. */
+/* The invitation whose link `conclave init` prints. `node/default-changes.ts` creates it. */
 
 import type { Invitation } from './people.ts';
 

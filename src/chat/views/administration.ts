@@ -18,7 +18,7 @@ import type { Refusal } from '../state/result.ts';
 import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { emailStatusOf } from '../rules/team-invitations.ts';
 import { isNear } from '../text/near-limit.ts';
-import { shownAuditEntry } from './audit-entries.ts';
+import { isBookkeeping, shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { usageReport, type SenderUsage } from './limit-usage.ts';
@@ -71,7 +71,11 @@ export function* administrationList(
     case 'members':
       return yield* ownerCandidates(state, room);
     case 'audit':
-      return yield* sorted(people.auditLog.values(), auditLine, newestFirst);
+      return yield* sorted(
+        [...people.auditLog.values()].filter((it) => !isBookkeeping(it)),
+        auditLine,
+        newestFirst,
+      );
     case 'limits':
       return yield* nearLimitLines(state, refusals);
     default:

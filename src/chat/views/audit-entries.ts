@@ -13,6 +13,13 @@ import type { AuditEntry } from '../state/people.ts';
 const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
 export const NOTE_PREFIX = 'no invitation: ';
 
+/** The audit log's name for a node that switches a chat to the safe defaults (`node/safe-defaults.ts`). */
+export const SAFE_DEFAULTS = 'safe defaults';
+
+/** Whether nodes wrote the entry only to agree on who switches. It records no change, and is not shown. */
+export const isBookkeeping = ({ by, what }: AuditEntry): boolean =>
+  by === SAFE_DEFAULTS && what === 'settings';
+
 export type EncodedAction = 'backup' | 'limits';
 type ShownAction =
   AuditEntry['what'] | EncodedAction | 'sign-up' | 'invite-guest' | 'user-group-add' | 'user-group-remove';

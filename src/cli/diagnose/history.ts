@@ -134,17 +134,8 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   ];
 }
 
-/** Names the command that stops a full chat from deleting, once the cluster accepts it. */
-export function whenFullAdvice(up: readonly NodeStatus[]): readonly string[] {
-  if (mostUpToDate(up)?.whenFull !== 'delete-oldest') return [];
-  return [
-    'At a limit, this chat deletes its oldest messages and files. To refuse new ones instead: npx --no conclave limits whenFull=refuse',
-  ];
-}
-
 /**
- * Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size,
- * and adds the advice on `whenFull`.
+ * Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size.
  */
 export function historyReport(
   answers: readonly NodeAnswer[],
@@ -152,7 +143,7 @@ export function historyReport(
 ): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const deletions = [...historyRetention(up), ...historyFull(up, 0)];
-  return detail === 'with-size' ? [...historySize(up), ...deletions] : [...deletions, ...whenFullAdvice(up)];
+  return detail === 'with-size' ? [...historySize(up), ...deletions] : deletions;
 }
 
 /** Expands `limits history=keep` into changes to the current limits. It never lowers a limit. */

@@ -93,6 +93,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
     ...body.map((line, index) => paint(answers[index]?.kind === 'down' ? 'red' : 'dim', line)),
     '',
     ...verdict.hints,
+    ...new Set(answers.flatMap((answer) => (answer.kind === 'up' ? (answer.status.notices ?? []) : []))),
     ...historyReport(answers).map((line) => paint('dim', line)),
     ...verdict.warnings.map((warning) => paint('yellow', `warning: ${warning}`)),
   ]

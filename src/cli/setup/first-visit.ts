@@ -13,14 +13,8 @@ const siteOf = ({ http, https }: NodeConfig): string =>
 /** The URL of the first node's chat page, without a slash at its end. */
 export const firstSite = (nodes: readonly NodeConfig[]): string => nodes.slice(0, 1).map(siteOf).join('');
 
-/** A text with the first invitation's link or, without a code, with the command that ends open sign-up. */
-export function signUpStep(nodes: readonly NodeConfig[], code: string | null): readonly [string, string] {
-  if (code === null)
-    return [
-      'Anybody who reaches the chat can create an account. To require an invitation:',
-      'npx --no conclave users registration invited',
-    ];
-
+/** A text, and the first invitation's link. */
+export function signUpStep(nodes: readonly NodeConfig[], code: string): readonly [string, string] {
   return [
     `Create your account with this invitation. It works once, within ${FIRST_INVITATION.days} days, and is not shown again:`,
     invitationUrl(firstSite(nodes), { code, mail: '', by: '' }),

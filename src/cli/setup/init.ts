@@ -46,11 +46,10 @@ export interface InitOptions {
   readonly key?: string;
   /** Runs the commands instead of printing them. */
   readonly start?: boolean;
-  /** Requires an invitation to sign up, and prints the first one. */
-  readonly inviteOnly?: boolean;
 }
 
 const CONFIG_FILE = 'cluster.config.json';
+/** Scripts may still give this option in their answer, although it states the default. */
 const INVITE_ONLY = '--invite-only';
 const SUBFOLDER = 'cluster';
 const NIGHTLY_STEP = 'Turn on nightly backups on each machine:';
@@ -82,12 +81,11 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
         `${file} already exists. For a new cluster, move it away or run init in another folder.`,
       );
 
-  const answer = hosts.length > 0 ? { hosts, inviteOnly: false } : await askForHosts(options);
+  const machines = hosts.length > 0 ? hosts : await askForHosts();
   // Other users of the machine can read the code's hash, so the code is too long to be guessed from it.
-  const invitationCode =
-    options.inviteOnly === true || answer.inviteOnly ? randomBytes(16).toString('hex') : null;
+  const invitationCode = randomBytes(16).toString('hex');
 
-  const config = configFor(answer.hosts, isCurrentFolder ? options : withFullPaths(options), invitationCode);
+  const config = configFor(machines, isCurrentFolder ? options : withFullPaths(options), invitationCode);
   const text = `${JSON.stringify(config, null, 2)}\n`;
   // Validate before anything is written.
   const { nodes } = resolveConfig(text, configFile);
@@ -115,8 +113,8 @@ interface CreatedFiles {
   readonly folder: string;
   readonly configFile: string;
   readonly secretFile: string;
-  /** The code of the first invitation; null if sign-up is open. */
-  readonly invitationCode: string | null;
+  /** The code of the first invitation. */
+  readonly invitationCode: string;
   /** Warnings about the chosen machines, as lines. */
   readonly advice: readonly string[];
 }
@@ -142,7 +140,7 @@ function printNextSteps(
     ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
     ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
     ...(unit === null ? [] : [[NIGHTLY_STEP, NIGHTLY_COMMANDS] as const]),
-    [signUpText, [invitationCode === null ? inClusterFolder(signUpLine) : signUpLine]],
+    [signUpText, [signUpLine]],
     ...LATER_STEPS.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
   ]);
 
@@ -237,10 +235,7 @@ async function startAll({
     const { healthy, followers, line } = judgeCluster((await queryCluster({ config: configFile })).answers);
     // `followers` counts the leader too.
     const isComplete = healthy && followers === nodes.length;
-    if (
-      isComplete &&
-      (invitationCode === null || (await fetchWaysIn({ config: configFile })).registration === 'invited')
-    ) {
+    if (isComplete && (await fetchWaysIn({ config: configFile })).registration === 'invited') {
       startNightlyBackupsOn(nodes.map(({ peer }) => peer.host));
       printLines(
         '',
@@ -289,21 +284,11 @@ const certificateStep = (cert: string, key: string): readonly [string, readonly 
   [`ls -l ${shellQuote(resolve(cert))} ${shellQuote(resolve(key))}`],
 ];
 
-/** Asks one question. Scripts answer it too, so invitations are proposed without a second one. */
-async function askForHosts({
-  inviteOnly = false,
-}: InitOptions): Promise<{ readonly hosts: readonly string[]; readonly inviteOnly: boolean }> {
+async function askForHosts(): Promise<readonly string[]> {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY)
     throw new CliError(
-      'init needs the addresses of the machines, for example: npx --no conclave init --invite-only 192.0.2.11 192.0.2.12 192.0.2.13',
-    );
-
-  if (!inviteOnly)
-    printLines(
-      'Anybody who reaches the chat will be able to create an account.',
-      `To require an invitation, as most teams should, add ${INVITE_ONLY} to your answer.`,
-      '',
+      'init needs the addresses of the machines, for example: npx --no conclave init 192.0.2.11 192.0.2.12 192.0.2.13',
     );
 
   const terminal = createInterface({ input: stdin, output: stdout });
@@ -314,10 +299,9 @@ async function askForHosts({
     const words = answer.split(/[\s,]+/).filter((word) => word !== '');
     // A misspelled option must not become a machine.
     const unknown = words.find((word) => /^(-|invite-only$)/.test(word) && word !== INVITE_ONLY);
-    if (unknown !== undefined)
-      throw new CliError(`${unknown}: expected an address, a host name, or ${INVITE_ONLY}.`);
+    if (unknown !== undefined) throw new CliError(`${unknown}: expected an address or a host name.`);
 
-    return { hosts: words.filter((word) => word !== INVITE_ONLY), inviteOnly: words.includes(INVITE_ONLY) };
+    return words.filter((word) => word !== INVITE_ONLY);
   } finally {
     terminal.close();
   }
@@ -331,13 +315,13 @@ const LOOPBACK_HOST = /^127(\.\d+){3}$|^\[::1\]$/;
 
 /**
  * Returns the configuration of a new cluster with one node on each of these machines.
- * @param invitationCode the code of the first invitation; null for open sign-up.
+ * @param invitationCode the code of the first invitation.
  * @throws {CliError} if a host is invalid or listed twice.
  */
 export function configFor(
   hosts: readonly string[],
   { cert, key, data = './data' }: InitOptions,
-  invitationCode: string | null = null,
+  invitationCode: string,
 ): Readonly<Record<string, unknown>> {
   if (hosts.length === 0 || hosts.length > MAX_NODES)
     throw new CliError(
@@ -366,11 +350,7 @@ export function configFor(
       // each keeps its own address.
       irc: LOOPBACK_HOST.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
     })),
-    ...(invitationCode !== null && {
-      signUp: 'invited',
-      firstInvitationHash: invitationKeyOf(invitationCode),
-    }),
-    limits: { whenFull: 'refuse' },
+    firstInvitationHash: invitationKeyOf(invitationCode),
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),
   };

@@ -177,12 +177,8 @@ const DEFAULT_LIMITS = LimitsSchema.parse({});
 /**
  * The defaults of release 0.5.1 and earlier. Nodes that joined under those releases have them in their files.
  */
-const EARLIER_DEFAULTS = {
-  ...DEFAULT_LIMITS,
-  historyDays: 365,
-  historyLines: 20_000,
-  storedMessages: 2_000_000,
-};
+export const OLD_RETENTION = { historyDays: 365, historyLines: 20_000, storedMessages: 2_000_000 };
+const EARLIER_DEFAULTS = { ...DEFAULT_LIMITS, ...OLD_RETENTION };
 
 /**
  * Returns a sentence with the command that applies the limits edited in the file; null if none is needed.
@@ -212,8 +208,8 @@ export function limitsCommandHint(
     return isEditedSinceStart || (!isDefault && inFile > current);
   });
 
-  // The shipped files have gained `whenFull` for new clusters, so only an edit since the start counts.
-  const isModeEdited = limits.whenFull !== undefined && limits.whenFull !== atStart.whenFull;
+  // A default does not show whether the file has the key, so only an edit since the start counts.
+  const isModeEdited = limits.whenFull !== atStart.whenFull;
   if (isModeEdited && inForce.whenFull && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
   if (keys.length === 0) return null;
 

@@ -86,8 +86,6 @@ export interface HttpServerOptions {
   readonly hidesCluster?: () => boolean;
   /** Who may use this port without encryption. By default, everybody may. */
   readonly plainPorts?: PlainPorts;
-  /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
-  readonly isSignUpPending?: () => boolean;
   /** Under `conclave up`, the command that restarts a node; otherwise null. */
   readonly restartCommand?: string | null;
   /**
@@ -481,7 +479,7 @@ function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
       isClusterHidden: hidesCluster && isFromOutside(request.raw),
       // The command names folders of this machine, and is of no use elsewhere.
       restartCommand: sender.isOwnMachine && !sender.isThroughProxy ? restartCommand : null,
-      registration: options.isSignUpPending?.() === true ? 'invited' : people.registration,
+      registration: people.registration,
       mayUsersInvite: people.mayUsersInvite,
       providerName: people.provider?.name ?? null,
       mail: people.mailServer === null ? 'none' : 'sent',

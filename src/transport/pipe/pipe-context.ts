@@ -77,8 +77,8 @@ export interface PipeContext {
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** The passwords that a node with a secret refuses, in lower case. The first call may be slow. */
   readonly commonPasswords?: () => ReadonlySet<string>;
-  /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
-  readonly isSignUpPending?: () => boolean;
+  /** Whether the node waits for the changes of `node/safe-defaults.ts`. */
+  readonly lacksSafeDefaults?: () => boolean;
   /** Whether the rules may be older only because this node, or its cluster, has just started. */
   readonly isStarting?: () => boolean;
   /** Checks whether another node responds, and calls back later. Undefined if this node has no peers. */

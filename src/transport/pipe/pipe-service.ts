@@ -108,10 +108,11 @@ export class PipeService implements LogListener<ChatResult> {
   /**
    * Whether the state's rules are older than those that this release serves. That is so while the node
    * replays its log from the start, and until the leader has raised a new or older cluster. Meanwhile no
-   * linearizable read succeeds, requests wait for one, and the node submits no command of its own.
+   * linearizable read succeeds, requests wait for one, and the node submits no command of its own. The
+   * safe defaults for sign-up and history count as part of the floor.
    */
   get isBelowFloor(): boolean {
-    return this.context.views.rulesVersion < FLOOR;
+    return this.context.views.rulesVersion < FLOOR || this.context.lacksSafeDefaults?.() === true;
   }
 
   /** All connections, including closed ones that are not logged out yet. */

@@ -10,7 +10,6 @@ import {
   historyRetention,
   historySize,
   keepChanges,
-  whenFullAdvice,
 } from '../../../src/cli/diagnose/history.ts';
 import { examine, report } from '../../../src/cli/diagnose/doctor.ts';
 import { nearLimits } from '../../../src/cli/diagnose/near-limits.ts';
@@ -122,15 +121,6 @@ describe('limits history=keep', () => {
 });
 
 describe('the advice on whenFull', () => {
-  it('names the command only where it is accepted, and changes something', () => {
-    const modes = [null, 'refuse', 'delete-oldest'] as const;
-    expect(modes.map((whenFull) => whenFullAdvice(statusesWith({}, { whenFull })))).toEqual([
-      [],
-      [],
-      [expect.stringMatching(/limits whenFull=refuse$/)],
-    ]);
-  });
-
   it.each([0, 100])('mentions no deletion in a chat that refuses, with space for %i lines', (linesLeft) => {
     const statuses = statusesWith(
       { linesLeft, historyLines: 5, fullConversations: 1 },

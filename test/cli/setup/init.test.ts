@@ -4,7 +4,7 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 
 /** Loads the configuration that `conclave init` would write for these hosts and command-line options. */
 const load = (hosts: readonly string[], options = {}) =>
-  resolveConfig(JSON.stringify(configFor(hosts, options)), '/x/cluster.config.json');
+  resolveConfig(JSON.stringify(configFor(hosts, options, 'code')), '/x/cluster.config.json');
 
 describe('the configuration that conclave init writes', () => {
   it('keeps IRC on loopback, with distinct addresses for nodes that share a machine', () => {
@@ -46,12 +46,12 @@ describe('the configuration that conclave init writes', () => {
     [['not a host'], {}, 'without a port'],
     [['192.0.2.11'], { cert: 'a' }, 'used together'],
   ])('is refused for the hosts %j with the options %j', (hosts, options, why) => {
-    expect(() => configFor(hosts, options)).toThrow(why);
+    expect(() => configFor(hosts, options, 'code')).toThrow(why);
   });
 });
 
 it('normalizes host names: lower case, no trailing dot, punycode', () => {
-  const { nodes } = configFor(['Chat.example.com.', 'bücher.example', '[2001:db8::1]'], {});
+  const { nodes } = configFor(['Chat.example.com.', 'bücher.example', '[2001:db8::1]'], {}, 'code');
   expect((nodes as { peer: string }[]).map(({ peer }) => peer)).toEqual([
     'chat.example.com:7001',
     'xn--bcher-kva.example:7001',

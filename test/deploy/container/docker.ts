@@ -68,7 +68,7 @@ export class Docker {
    * @param folder the folder with compose.yaml, in which the commands are typed.
    * @param variables what its `.env` would set.
    */
-  constructor(engine: Engine, folder: string, variables: Readonly<Record<string, string>>) {
+  constructor(engine: Engine, folder: string, variables: Readonly<Record<string, string>> = {}) {
     this.#engine = engine;
     this.#folder = folder;
     const compose = readFileSync(join(folder, 'compose.yaml'), 'utf8').replaceAll(

@@ -190,7 +190,7 @@ describe.runIf(skipReason === null)(
       folder = temporaryFolder();
       await build(join(folder, 'clone'), join(folder, 'built'));
       engine = new Engine(join(folder, 'built'), join(folder, 'engine'));
-      docker = new Docker(engine, join(folder, 'clone/deploy'), { CONCLAVE_SIGN_UP: 'invited' });
+      docker = new Docker(engine, join(folder, 'clone/deploy'));
     });
 
     skipRestAfterFailure(() => process.stderr.write(`${engine.logs()}\n`));

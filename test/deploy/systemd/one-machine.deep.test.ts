@@ -241,6 +241,7 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
     it('join refuses a node on 127.0.0.1, and accepts it at its new address', async () => {
       await Promise.all([m1, m2].map((machine) => machine.run(`apt install /srv/shared/${packageName}`)));
       await m1.run('conclave init --start 127.0.0.1');
+      await m1.run('conclave users registration open');
 
       const joinM1 = `conclave join ${m1.address}`;
       expect(await m2.attempt(joinM1)).toEqual({ code: 2, output: expect.stringContaining('loopback') });

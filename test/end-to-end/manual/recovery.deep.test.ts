@@ -21,7 +21,7 @@ const RESTORE = 'backups.md#restoring-a-backup';
  * The configuration files set this abuse limit to 7, and `conclave settings` then overrides it with
  * `OVERRIDE`.
  */
-const FILE_SETTINGS = { strangers: { wrongPasswords: 7 } };
+const FILE_SETTINGS = { signUp: 'open', strangers: { wrongPasswords: 7 } };
 const OVERRIDE = 'strangers.wrongPasswords=4';
 
 const PROGRAM_WITH_BUGS = `

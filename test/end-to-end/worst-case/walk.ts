@@ -68,6 +68,7 @@ export class Walk {
     const cluster = await RealCluster.prepare({
       nodes: 1,
       irc: true,
+      limits: { whenFull: 'delete-oldest' },
       secret,
       openAccounts: 'everywhere',
       timings,

@@ -172,6 +172,7 @@ export class Site {
     await until('all nodes vote', async () =>
       (await this.conclave('status').catch(String)).includes('can lose 1 more'),
     );
+    await this.conclave('users', 'registration', 'open');
     if (setUp === 'no proxy') return;
 
     await this.conclave(...settingsOf(setUp));

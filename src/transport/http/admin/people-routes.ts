@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
 import { chosenOnly } from '../../../chat/state/login-and-mail.ts';
 import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
-import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
+import { isBookkeeping, shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import type { PeopleViews, UnlinkedAccounts } from '../../../chat/views/people-views.ts';
 import type { WaysIn } from '../../../config/file-access.ts';
 import { badRequest } from './admin-bodies.ts';
@@ -98,7 +98,12 @@ function addShortReads(app: FastifyInstance, source: PeopleSource): void {
     };
   });
   app.get('/webhooks', admits('operators'), () => ({ webhooks: source.views().webhooks }));
-  app.get('/journal', admits('operators'), () => ({ journal: source.views().auditLog.map(shownAuditEntry) }));
+  app.get('/journal', admits('operators'), () => ({
+    journal: source
+      .views()
+      .auditLog.filter((it) => !isBookkeeping(it))
+      .map(shownAuditEntry),
+  }));
 }
 
 /** Adds the paged lists of accounts and rooms. */

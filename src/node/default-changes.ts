@@ -1,0 +1,232 @@
+/*
+ * Decides which of a chat's settings must change before a node serves it. The rules begin with open sign-up,
+ * and with limits that delete history. Earlier releases left many clusters so. These values are switched to
+ * the safe defaults, unless the audit log or a configuration shows that an operator chose them. A new chat
+ * also gets its file's limits and its first invitation. `safe-defaults.ts` submits the commands.
+ *
+ * Two markers among the shared settings record that sign-up and the limits are decided. Every snapshot and
+ * backup has them, and release 1.2.0 keeps but ignores them, so nothing is switched twice.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { DAY_MS } from '../base/units.ts';
+import type { ChatMachine } from '../chat/chat-machine.ts';
+import type { CommandBody } from '../chat/commands/index.ts';
+import type { OperatorCommand } from '../chat/operator/index.ts';
+import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
+import { FIRST_INVITATION } from '../chat/state/first-invitation.ts';
+import { SAFE_DEFAULTS, shownAuditEntry } from '../chat/views/audit-entries.ts';
+import { isStrict, type ClusterConfig } from '../config/cluster-config.ts';
+import { KEEP_HISTORY } from '../config/limits-schema.ts';
+import { limitsAuditEntry } from '../transport/http/admin/audit-notes.ts';
+import { OLD_RETENTION, conversationLimits } from './settings/settings.ts';
+
+type Chat = Pick<ChatMachine, 'people' | 'conversations' | 'limits' | 'whenFull'>;
+
+interface Values {
+  readonly registration: 'open' | 'invited' | 'closed';
+  readonly whenFull: 'delete-oldest' | 'refuse';
+  readonly historyDays: number;
+  readonly historyLines: number;
+  readonly storedMessages: number;
+}
+type Name = keyof Values;
+
+const OLD: Values = { registration: 'open', whenFull: 'delete-oldest', ...OLD_RETENTION };
+const SAFE: Values = { registration: 'invited', whenFull: 'refuse', ...KEEP_HISTORY };
+const NAMES = Object.keys(OLD) as readonly Name[];
+const LIMIT_NAMES = NAMES.filter((name) => name !== 'registration');
+
+const SIGN_UP_MARKER = 'decided.signUp';
+const LIMITS_MARKER = 'decided.limits';
+
+/** The audit log's names for the senders of a new chat's settings, and of a choice in a configuration. */
+const FIRST_START = 'first start';
+const CONFIGURATION = 'configuration';
+
+/** For this long, `status` shows how to undo a switch, and a member's configuration undoes it. */
+const UNDO_WITHIN_MS = 30 * DAY_MS;
+
+interface Changes {
+  readonly commands: readonly CommandBody[];
+  /** The shared settings to store after the commands. */
+  readonly markers: readonly string[];
+}
+
+/** What a node with this configuration must submit; null if there is nothing. */
+export function dueChanges(chat: Chat, config: ClusterConfig, wallTimeMs: number): Changes | null {
+  const { sharedSettings } = chat.people();
+  // A trial stays open and undecided, so that it is switched when it gains a secret.
+  const isOpenTrial = !isStrict(config) && config.signUp !== 'invited';
+  const isSignUpDue = !isOpenTrial && !sharedSettings.has(SIGN_UP_MARKER);
+  const areLimitsDue = !sharedSettings.has(LIMITS_MARKER);
+
+  // The node that switched could not read this node's configuration, which may have chosen the old value.
+  const overridden = recentSwitches(chat, wallTimeMs).filter((name) => isChosenInFile(config, name));
+
+  const commands = [
+    ...(isSignUpDue ? signUpCommands(chat, config) : []),
+    ...(areLimitsDue ? limitCommands(chat, config) : []),
+    ...undoCommands(chat, overridden),
+  ];
+  const markers = [...(isSignUpDue ? [SIGN_UP_MARKER] : []), ...(areLimitsDue ? [LIMITS_MARKER] : [])];
+  return commands.length + markers.length === 0 ? null : { commands, markers };
+}
+
+function signUpCommands(chat: Chat, config: ClusterConfig): readonly CommandBody[] {
+  if (!mustSwitch(chat, config, 'registration', chat.people().registration)) return [];
+
+  const requireInvitations = { kind: 'registration', registration: 'invited' } as const;
+  if (!isNew(chat))
+    return [operate(config.signUp === undefined ? SAFE_DEFAULTS : CONFIGURATION, requireInvitations)];
+
+  // A node that died halfway may have created the invitation already.
+  const key = config.firstInvitationHash;
+  const wasCreated = chat.people().auditLog.some(({ by, what }) => by === FIRST_START && what === 'invite');
+  if (key === undefined || wasCreated) return [operate(FIRST_START, requireInvitations)];
+
+  const { days, note } = FIRST_INVITATION;
+  return [
+    operate(FIRST_START, { kind: 'invite', key, uses: 1, forMs: days * DAY_MS, note }),
+    operate(FIRST_START, requireInvitations),
+  ];
+}
+
+function limitCommands(chat: Chat, config: ClusterConfig): readonly CommandBody[] {
+  const current = chat.conversations().limits;
+  const isUntouched =
+    isNew(chat) &&
+    isDeepStrictEqual(current, DEFAULT_CONVERSATION_LIMITS) &&
+    !chat.people().auditLog.some((entry) => shownAuditEntry(entry).what === 'limits');
+  const initial = isUntouched ? conversationLimits(config) : current;
+
+  const values = { ...valuesIn(chat), ...initial };
+  const names = LIMIT_NAMES.filter((name) => mustSwitch(chat, config, name, values[name]));
+  const commands = setLimits(chat, initial, pick(SAFE, names));
+  if (names.length === 0 || isNew(chat)) return commands;
+
+  // The audit entry goes first, so that no change lacks it if this node dies.
+  return [auditLimits(SAFE_DEFAULTS, SAFE, names), ...commands];
+}
+
+function undoCommands(chat: Chat, names: readonly Name[]): readonly CommandBody[] {
+  const commands: CommandBody[] = [];
+  if (names.includes('registration'))
+    commands.push(operate(CONFIGURATION, { kind: 'registration', registration: 'open' }));
+
+  const limits = names.filter((name) => name !== 'registration');
+  if (limits.length > 0)
+    commands.push(
+      ...setLimits(chat, chat.conversations().limits, pick(OLD, limits)),
+      auditLimits(CONFIGURATION, OLD, limits),
+    );
+  return commands;
+}
+
+/** The commands that give a chat these limits of conversations, with the changes on top. */
+function setLimits(chat: Chat, base: ConversationLimits, changes: Partial<Values>): readonly CommandBody[] {
+  const {
+    whenFull,
+    storedMessages,
+    historyDays = base.historyDays,
+    historyLines = base.historyLines,
+  } = changes;
+  const limits = { ...base, historyDays, historyLines };
+
+  const commands: CommandBody[] = [];
+  if (whenFull !== undefined) commands.push({ kind: 'when-full', mode: whenFull });
+  if (storedMessages !== undefined)
+    commands.push({
+      kind: 'limit-chat',
+      storedMessages,
+      memoryMB: null,
+      accounts: null,
+      mailboxMessages: null,
+    });
+  if (!isDeepStrictEqual(limits, chat.conversations().limits)) commands.push({ kind: 'configure', limits });
+  return commands;
+}
+
+/** What `status` prints about a chat that nobody can enter yet, and about the recent switches. */
+export function defaultsNotices(chat: Chat, wallTimeMs: number): readonly string[] {
+  const switched = recentSwitches(chat, wallTimeMs);
+  const limits = switched.filter((name) => name !== 'registration');
+  const { registration, invitations } = chat.people();
+
+  const notices: string[] = [];
+  if (isNew(chat) && registration === 'invited' && invitations.length === 0)
+    notices.push(
+      'The chat has no accounts yet. To get a link for the first one: npx --no conclave invitations create',
+      'Then make that account an administrator: npx --no conclave users grant-admin NAME',
+    );
+  if (switched.includes('registration'))
+    notices.push(
+      'Sign-up was switched from open to invited, which is the default with a secret. To undo that: npx --no conclave users registration open',
+    );
+  if (limits.length > 0)
+    notices.push(
+      `Old defaults that delete messages were replaced (${assignments(SAFE, limits)}). To undo that: npx --no conclave limits ${assignments(OLD, limits)}`,
+    );
+  return notices;
+}
+
+const isNew = (chat: Chat): boolean => chat.people().lastAccountIndex === 0;
+
+function valuesIn(chat: Chat): Values {
+  const { historyDays, historyLines } = chat.conversations().limits;
+  const { whenFull, limits } = chat;
+  const { registration } = chat.people();
+  return { registration, whenFull, historyDays, historyLines, storedMessages: limits.storedMessages };
+}
+
+/** Whether a value is the old default, and nobody has chosen it. */
+const mustSwitch = (chat: Chat, config: ClusterConfig, name: Name, value: Values[Name]): boolean =>
+  value === OLD[name] && !isChosenInFile(config, name) && lastChanges(chat).get(name)?.value !== `${value}`;
+
+function isChosenInFile({ signUp, limits, origin }: ClusterConfig, name: Name): boolean {
+  if (name === 'registration') return signUp === OLD.registration;
+
+  // `joined.json` spells out the numbers that were the defaults when its node joined.
+  return limits[name] === OLD[name] && (origin === 'file' || name === 'whenFull');
+}
+
+/** The settings that were switched recently, and that no operator has set since. */
+function recentSwitches(chat: Chat, wallTimeMs: number): readonly Name[] {
+  const values = valuesIn(chat);
+  const changes = lastChanges(chat);
+  return NAMES.filter((name) => {
+    const change = values[name] === SAFE[name] ? changes.get(name) : undefined;
+    return change?.by === SAFE_DEFAULTS && Math.abs(wallTimeMs - change.atMs) < UNDO_WITHIN_MS;
+  });
+}
+
+/** The audit log's newest entry about each setting, with the value that it set. */
+function lastChanges(chat: Chat): ReadonlyMap<string, { by: string; atMs: number; value: string }> {
+  const changes = new Map<string, { by: string; atMs: number; value: string }>();
+  for (const entry of chat.people().auditLog) {
+    const { what, subject, note, by, atMs } = shownAuditEntry(entry);
+    if (what === 'registration') changes.set(what, { by, atMs, value: subject });
+    if (what !== 'limits') continue;
+
+    for (const [, name = '', value = ''] of note.matchAll(/(\w+)=(\S+)/g))
+      changes.set(name, { by, atMs, value });
+  }
+  return changes;
+}
+
+const pick = (values: Values, names: readonly Name[]): Partial<Values> =>
+  Object.fromEntries(names.map((name) => [name, values[name]]));
+
+const assignments = (values: Values, names: readonly Name[]): string =>
+  names.map((name) => `${name}=${values[name]}`).join(' ');
+
+export const operate = (operator: string, command: OperatorCommand): CommandBody => ({
+  kind: 'operate',
+  operator,
+  command,
+});
+
+function auditLimits(sender: string, values: Values, names: readonly Name[]): CommandBody {
+  const { operator, command } = limitsAuditEntry(sender, assignments(values, names));
+  return operate(operator, command);
+}
