@@ -11,7 +11,7 @@ import { basename } from 'node:path';
 import { arrayBuffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeValue } from '../base/arguments.ts';
-import { fileUrlPath } from '../chat/text/file-address.ts';
+import { fileLinkPath } from '../chat/text/file-address.ts';
 import { fileSignatureQuery, readFileKey, type Hmac } from '../chat/text/file-signature.ts';
 import type { ClientReply } from './client-types.ts';
 import { describeConnectionError, kindOfError } from './connection-errors.ts';
@@ -179,19 +179,15 @@ export function fileMethods({
     async readFile(file, options = {}) {
       if (typeof file?.id !== 'string')
         throw badArgument(`file must be the file of a line, as in line.file, not ${describeValue(file)}.`);
-      const path = fileUrlPath(file);
+      const path = fileLinkPath(file, file.message);
 
       // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
       return transfer(0, options, async (uploadUrl, { signal, track }) => {
+        const key = readFileKey((await runCommand('file-key', options)).lines);
         const url = new URL(path, uploadUrl);
-        const response = await httpRequest(url, { signal }).catch(async (error: unknown) => {
-          if (!(error instanceof UnauthorizedError)) throw error;
+        if (key !== null) url.search += `${url.search && '&'}${fileSignatureQuery(key, file.id, hmacOf)}`;
 
-          // The cluster's files need a login.
-          const key = readFileKey((await runCommand('file-key', options)).lines);
-          if (key !== null) url.search = fileSignatureQuery(key, file.id, hmacOf);
-          return httpRequest(url, { signal });
-        });
+        const response = await httpRequest(url, { signal });
         return new Uint8Array(await arrayBuffer(track(response.body ?? [])));
       });
     },
@@ -254,9 +250,6 @@ async function* readChunks(path: string, signal: AbortSignal): AsyncIterable<Uin
 /** A failed TLS connection to a node. Callers get it as a `ClientError`. */
 class TlsError extends Error {}
 
-/** A response with the status 401. */
-class UnauthorizedError extends Error {}
-
 /**
  * Sends an HTTP request to a node. Rejects with a `ClientError` if no other node would accept it either, and
  * with another error if a retry may help.
@@ -275,7 +268,7 @@ async function httpRequest(url: URL, request: object): Promise<Response> {
   const { message = `The node answered with status ${response.status}.` } = body;
   const code = ERROR_CODE_BY_STATUS[response.status];
   if (code !== undefined) throw new ClientError(code, message);
-  throw response.status === 401 ? new UnauthorizedError(message) : new Error(message);
+  throw new Error(message);
 }
 
 /**

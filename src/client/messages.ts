@@ -103,6 +103,8 @@ export type MessageRef =
 export interface SentFile extends FileAddress {
   /** The text sent with the file; may be empty. */
   readonly caption: string;
+  /** The ID of the message that carries the file. A forwarded file opens only through it. */
+  readonly message?: number | undefined;
 }
 
 /** A file that is in memory. */
@@ -142,9 +144,9 @@ export interface FileClient {
   setPicture(file: string | FileContent | null, options?: CommandOptions): Promise<void>;
   /**
    * The bytes of a file that was sent with a message: `if (line.file) await client.readFile(line.file)`.
-   * Rejects with `NOT_FOUND` once the file was removed.
+   * Rejects with `NOT_FOUND` once the file was removed, or the account can no longer read that message.
    */
-  readFile(file: Pick<SentFile, 'id' | 'name'>, options?: CommandOptions): Promise<Uint8Array>;
+  readFile(file: Pick<SentFile, 'id' | 'name' | 'message'>, options?: CommandOptions): Promise<Uint8Array>;
 }
 
 /** An emoji reaction to a message. */

@@ -12,7 +12,7 @@ import { parseWhole } from '../base/whole-number.ts';
 import { LineSplitter } from '../base/line-splitter.ts';
 import { NO_MESSAGE } from '../chat/ids.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
-import { parseFileText } from '../chat/text/file-address.ts';
+import { parseFileText, shownMessage } from '../chat/text/file-address.ts';
 import { formerAuthor, formerNameIn } from '../chat/text/former-author.ts';
 import { parseClearingText } from '../chat/text/room-events.ts';
 import type { SentFile } from './messages.ts';
@@ -221,7 +221,8 @@ function parseId(digits: string): number | undefined {
 /** Adds `file` to a message whose text refers to an attached file. */
 export function withFile<Message extends PushedMessage>(message: Message): Message {
   const found = parseFileText(message.text);
-  return found === null ? message : { ...message, file: { ...found.file, caption: found.caption } };
+  if (found === null) return message;
+  return { ...message, file: { ...found.file, caption: found.caption, message: shownMessage(message) } };
 }
 
 export type DecodeResult =

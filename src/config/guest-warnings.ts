@@ -1,6 +1,6 @@
-/* The advice about settings under which a guest can get a member's account, or keep access to files. */
+/* The advice about settings under which a guest can get a member's account. */
 
-import { REQUIRE_FILE_LOGIN, filesNeedLogin, type WaysIn } from './file-access.ts';
+import type { WaysIn } from './ways-in.ts';
 
 /** Returns one sentence for each such setting, if the chat has guests. */
 export function guestWarnings(
@@ -29,10 +29,6 @@ export function guestWarnings(
   if (guests.needProvider === true)
     warnings.push(
       'Under "sso require all", guests cannot sign up, or log in with a password. To allow that: npx --no conclave sso require on',
-    );
-  if (!filesNeedLogin(shared))
-    warnings.push(
-      `A deactivated guest can still open the files whose URLs they have. To require a login: ${REQUIRE_FILE_LOGIN}`,
     );
   return warnings;
 }

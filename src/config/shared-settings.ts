@@ -16,7 +16,7 @@ import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema } from './cluster-schema.ts';
 import { settingsWithScope, valueIn, withValues, type DeclaredSetting } from './declared-settings.ts';
-import { FILE_ACCESS, FileAccessSchema } from './file-access.ts';
+import { FILE_ACCESS, FILE_ACCESS_IS_GONE, NEEDS_LOGIN } from './file-access.ts';
 import { LimitsSchema, wholeNumber } from './limits-schema.ts';
 import { LoginDaysSchema, SecondFactorSchema } from './login-settings.ts';
 import { isPublicUrlSetting, isTrial, whySecretIsNeeded } from './trial.ts';
@@ -55,7 +55,6 @@ export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.
   ['invitationsPerUser', InvitationsPerUserSchema],
   [TEAM_NAME, TeamNameSchema],
   // These have no key in the file either, so that no restore turns them off.
-  [FILE_ACCESS, FileAccessSchema],
   [SECOND_FACTOR, SecondFactorSchema],
   [LOGIN_DAYS, LoginDaysSchema],
   ...SHARED_IN_FILE.filter(({ group }) => group !== null).map(nameAndSchema),
@@ -256,6 +255,8 @@ export function reportWithShared(settings: object, fileConfig: ClusterConfig, sh
 
 /** Validates a setting's value, and returns an error message or null. A value of null resets the setting. */
 export function settingError(name: string, value: unknown): string | null {
+  if (name === FILE_ACCESS) return value === NEEDS_LOGIN ? null : FILE_ACCESS_IS_GONE;
+
   const schema = schemaOf(name);
   if (schema === undefined) return unknownSetting(name);
 

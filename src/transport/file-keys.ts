@@ -5,7 +5,7 @@
  */
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { AccountIndex, ClientKey } from '../chat/ids.ts';
+import { accountIndex, type AccountIndex, type ClientKey } from '../chat/ids.ts';
 import type { FileKey, Hmac } from '../chat/text/file-signature.ts';
 import type { FileViews } from '../chat/views/file-views.ts';
 
@@ -25,22 +25,23 @@ export function issueFileKey(signingKey: string, account: AccountIndex, client: 
   return { handle, secret: secretOf(signingKey, handle) };
 }
 
-/** Whether a login that still holds has signed the download. @param query the parameters of its URL. */
-export function isSignedByLogin(
+/** The account whose login has signed the download, if that login still holds. Takes the URL's parameters. */
+export function signerOf(
   views: Pick<FileViews, 'signingKeyOf' | 'loggedInClients'>,
   fileId: string,
   { login, signature }: Readonly<Record<string, unknown>>,
-): boolean {
+): AccountIndex | null {
   const [handle, account] = (typeof login === 'string' && HANDLE.exec(login)) || [];
   const isWellFormed = handle !== undefined && typeof signature === 'string' && SIGNATURE.test(signature);
-  if (!isWellFormed) return false;
+  if (!isWellFormed) return null;
   const signingKey = views.signingKeyOf(Number(account));
-  if (signingKey === null) return false;
+  if (signingKey === null) return null;
 
   // The signature comes first, so that a stranger cannot make the node search an account's logins.
   const expected = hmacOf(secretOf(signingKey, handle), fileId);
-  if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return false;
+  if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return null;
 
   const clients = views.loggedInClients(Number(account));
-  return clients.some((client) => handleOf(signingKey, Number(account), client) === handle);
+  const isLoggedIn = clients.some((client) => handleOf(signingKey, Number(account), client) === handle);
+  return isLoggedIn ? accountIndex(Number(account)) : null;
 }

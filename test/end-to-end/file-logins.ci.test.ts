@@ -1,13 +1,17 @@
-/* The setting `fileAccess=login` on real nodes. The tests share one cluster, and run in order. */
+/* Who may download a file, on real nodes. The tests share one cluster, and run in order. */
 
 import { createHmac, randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fileUrlPath } from '../../src/chat/text/file-address.ts';
+import { fileLinkPath, fileUrlPath } from '../../src/chat/text/file-address.ts';
+import { readFileKey } from '../../src/chat/text/file-signature.ts';
 import { createClient, type DeviceClient } from '../../src/client/index.ts';
 import { formatAddress } from '../../src/config/address.ts';
+import { NOTES_FOLDER } from '../../src/disk/disk.ts';
 import { picture } from '../web/media-bytes.ts';
 import { conclave, spawned } from '../support/conclave.ts';
+import { signerWith } from '../support/file-signer.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -60,13 +64,18 @@ async function statusesOf(path: string, nodes = cluster.ids): Promise<readonly n
   await Promise.all(responses.map((it) => it.arrayBuffer()));
   return [...new Set(responses.map(({ status }) => status))];
 }
+
+/** A node's own copy of the shared settings, which it uses until it has caught up. */
+const savedFile = (): string => join(cluster.dataDir('n1'), NOTES_FOLDER, 'shared-settings.json');
+const savedCopy = (): string => readFileSync(savedFile(), 'utf8');
+
 const OPEN = [200, 206, 304];
 const CLOSED = [401];
 
 beforeAll(async () => {
   cluster = await RealCluster.launch();
   ann = await newUser('ann');
-  await ann.createRoom('#hall');
+  await ann.command('create|#hall|open|all');
   file = await send('picture');
 }, 180_000);
 afterAll(async () => {
@@ -74,33 +83,25 @@ afterAll(async () => {
   await cluster?.remove();
 });
 
-describe('by default', () => {
-  it('a bare URL opens its file, and doctor suggests the setting', async () => {
-    expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
-    expect(await conclave.report(cluster, 'doctor')).toContain('settings fileAccess=login');
+describe('the setting fileAccess of earlier releases', () => {
+  it('cannot open files, and is in no advice', async () => {
+    for (const change of ['fileAccess=link', 'fileAccess='])
+      expect(await conclave.report(cluster, 'settings', change)).toContain('fileAccess no longer exists');
+    expect(await conclave.report(cluster, 'doctor')).not.toContain('fileAccess');
+    expect(await statusesOf(fileUrlPath(file))).toEqual(CLOSED);
+  });
+
+  it('is accepted as login, and outlasts other changes for a node that goes back', async () => {
+    expect(await cli('settings', 'fileAccess=login')).toContain('always needs the login');
+    await cli('settings', 'teamName=Acme');
+    expect(await cli('settings')).not.toContain('fileAccess');
+
+    await until('the node has saved its copy', () => savedCopy().includes('Acme'));
+    expect(JSON.parse(savedCopy())).toMatchObject({ fileAccess: 'login' });
   });
 });
 
-describe('with fileAccess=login', () => {
-  it('settings names what stops working, and warns with doctor of logins that anybody can get', async () => {
-    const turnedOn = await cli('settings', 'fileAccess=login');
-    expect(turnedOn).toContain("Webhooks' scripts can no longer download");
-    for (const output of [turnedOn, await conclave.report(cluster, 'doctor')])
-      expect(output).toMatch(/sign-up is open[^]*new accounts without a password/);
-
-    await (await cluster.connect('n1')).ask('1|guest');
-    const required = await cli('settings', 'openAccounts=nowhere');
-    expect(required).not.toContain('without a password');
-    for (const output of [required, await conclave.report(cluster, 'doctor')])
-      expect(output).toContain('such as guest.');
-
-    await cli('users', 'ban', 'guest');
-    expect(await cli('users', 'registration', 'invited')).not.toContain('WARNING');
-    expect(await conclave.report(cluster, 'doctor')).not.toContain('Files need a login');
-    expect(await cli('users', 'registration', 'open')).toContain('WARNING: Files need a login');
-    await cluster.hashesAtOneIndex();
-  });
-
+describe('a download', () => {
   it('a bare URL gets the same refusal whether or not its file exists', async () => {
     expect(await statusesOf(fileUrlPath(file))).toEqual(CLOSED);
     expect(await statusesOf(`/files/${'0'.repeat(32)}/picture`)).toEqual(CLOSED);
@@ -113,6 +114,8 @@ describe('with fileAccess=login', () => {
     const headers = { accept: 'text/html,*/*' };
     const opened = await get('n2', `${fileUrlPath(file)}?bytes=20`, { headers });
     expect([opened.status, opened.headers.get('location')]).toEqual([303, `/#${fileUrlPath(file)}`]);
+    const forward = fileLinkPath(file, 17);
+    expect((await get('n2', forward, { headers })).headers.get('location')).toBe(`/#${forward}`);
 
     expect((await get('n2', `${fileUrlPath(file)}?download`, { headers })).status).toBe(401);
   });
@@ -155,6 +158,29 @@ describe('with fileAccess=login', () => {
     );
     expect(key).not.toContain(clientId);
     expect(await statusesOf(signWith(key))).toEqual(OPEN);
+  });
+
+  it('every node refuses a removed member at once, and their kept URL opens nothing', async () => {
+    const [rita, sam] = [await newUser('rita'), await newUser('sam')];
+    await ann.command('create|#payroll|invited');
+    await ann.command('add|#payroll|rita');
+    await ann.sendFile('#payroll', { name: 'pay.txt', bytes: Buffer.from(CONTENT) });
+    const original = (await rita.history('#payroll')).at(-1)!;
+    const path = signerWith(readFileKey((await rita.command('file-key')).lines)!)(
+      fileUrlPath(original.file!),
+    );
+    expect(await statusesOf(path)).toEqual(OPEN);
+
+    await rita.send('sam', original.text);
+    const forwarded = (await sam.history('rita')).at(-1)!.file!;
+    expect(Buffer.from(await sam.readFile(forwarded)).toString()).toBe(CONTENT);
+    await rita.command(`delete|${forwarded.message}`);
+    await expect(sam.readFile(forwarded)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+
+    await ann.command('remove|#payroll|rita');
+    expect(await statusesOf(path)).toEqual([404]);
+    const note = await rita.send('rita', original.text);
+    expect(await statusesOf(`${path}&in=${note.id}`)).toEqual([404]);
   });
 
   it('a profile picture needs no login', async () => {
@@ -206,8 +232,7 @@ describe('with fileAccess=login', () => {
     await cluster.killAll();
     cluster.start(dead);
     await until('the node responds', () => cluster.status(dead));
-    for (const path of [leaversPath, fileUrlPath(file)])
-      expect(await statusesOf(path, [dead])).toEqual([503]);
+    expect(await statusesOf(leaversPath, [dead])).toEqual([503]);
 
     for (const id of cluster.others(dead)) cluster.start(id);
     await cluster.untilReady();
@@ -219,10 +244,10 @@ describe('with fileAccess=login', () => {
     expect(cluster.ids.flatMap((id) => cluster.linesOf(id)).join()).not.toContain('signature=');
   });
 
-  it('a backup gets the files, and its restore keeps the setting but no login', async () => {
+  it('a backup gets the files, and its restore keeps the old setting but no login', async () => {
     const annsPath = await signedBy(ann);
     await ann.close();
-    expect(await cli('backup', 'monday')).toMatch(/3 files/);
+    expect(await cli('backup', 'monday')).toMatch(/4 files/);
 
     await cluster.killAll();
     for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
@@ -234,37 +259,26 @@ describe('with fileAccess=login', () => {
     ann = newClient();
     await ann.login('ann', PASSWORD);
     expect(Buffer.from(await ann.readFile(file)).toString()).toBe(CONTENT);
-  });
-
-  it('resetting the setting opens bare URLs again', async () => {
-    await cli('settings', 'fileAccess=');
-    expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
+    await until(
+      'the restored node has the old setting',
+      () => existsSync(savedFile()) && savedCopy().includes('fileAccess'),
+    );
   });
 });
 
 describe('a removed node', () => {
-  it.each([
-    ['n3', 'link', ['n1', 'n2']],
-    ['n2', 'login', ['n1']],
-  ])(
-    '%s serves no file, also after its restart, if it last saw fileAccess=%s',
-    async (id, access, members) => {
-      await cli('settings', `fileAccess=${access}`);
-      const path = await signedBy(await newUser(`leaver-${id}`));
-      expect(await statusesOf(path, [id])).toEqual(OPEN);
+  it('serves no file, also after its restart', async () => {
+    const path = await signedBy(await newUser('leaver'));
+    expect(await statusesOf(path, ['n3'])).toEqual(OPEN);
 
-      await cli('snapshot');
-      await cli('members', 'remove', id);
-      await expect.poll(() => statusesOf(path, [id])).toEqual([503]);
+    await cli('snapshot');
+    await cli('members', 'remove', 'n3');
+    await until('the node refuses', async () => (await statusesOf(path, ['n3'])).join() === '503');
 
-      // Alone, it has no peer to tell it of its removal.
-      await cluster.killAll('SIGTERM');
-      cluster.start(id);
-      await until('the node responds', () => cluster.status(id));
-      expect(await statusesOf(path, [id])).toEqual([503]);
-
-      for (const member of members) cluster.start(member);
-      for (const member of members) await cluster.untilNodeReady(member);
-    },
-  );
+    // Alone, it has no peer to tell it of its removal.
+    await cluster.killAll('SIGTERM');
+    cluster.start('n3');
+    await until('the node responds', () => cluster.status('n3'));
+    expect(await statusesOf(path, ['n3'])).toEqual([503]);
+  });
 });

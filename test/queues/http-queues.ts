@@ -195,7 +195,11 @@ const UNKNOWN_FILE = `GET /files/${'0'.repeat(32)}/name`;
 /** Starts a server at which a request for an unknown file waits at the gate. */
 function startWithSlowFiles(cluster: Gate): ReturnType<typeof startServer> {
   return startServer({
-    files: { store: null as never, views: () => EMPTY_CHAT.files(), untilCurrent: () => cluster.wait() },
+    files: {
+      store: null as never,
+      views: () => EMPTY_CHAT.files(),
+      untilCurrent: () => cluster.wait().then(() => true),
+    },
   });
 }
 

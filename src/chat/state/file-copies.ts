@@ -4,7 +4,8 @@
  *
  * The replicated state does not list copies. A node notes each one when it reads it for a user, which covers
  * all that its devices have: they load everything again after connecting, and after a snapshot. The notes are
- * a hint, and no command's result depends on them.
+ * a hint, and no rule reads them. They also show the node through which copy a user can open a file that
+ * they forward again.
  */
 
 import type { MessageId } from '../ids.ts';

@@ -59,6 +59,13 @@ export function formatFileAddress({ id, name, bytes, type, width, height, isGone
 export const fileUrlPath = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): string =>
   `/files/${id}/${encodeURIComponent(name)}`;
 
+/**
+ * The path that opens a file for the readers of its "carrier", a message that ends with its address. The
+ * readers of the file's own message need no carrier.
+ */
+export const fileLinkPath = (file: Pick<FileAddress, 'id' | 'name'>, carrier: number | undefined): string =>
+  fileUrlPath(file) + (carrier === undefined ? '' : `?in=${carrier}`);
+
 /** Parses the file address at the end of a text. Returns null if there is none. */
 export function parseFileText(text: string): FileText | null {
   // Fast path for nearly every text.
@@ -107,6 +114,32 @@ export function parseAllFiles(text: string): {
   return { caption, files };
 }
 
+/** Whether a message with this text opens the file for its readers. */
+export const carriesFile = (text: string, id: string): boolean =>
+  parseAllFiles(text).files.some((file) => file.id === id && !file.isGone);
+
+/** Every address has this. */
+export const ADDRESS_MARK = '?bytes=';
+
+/**
+ * The IDs of the files that a text could carry. An address counts in any position, because it would end the
+ * text if what follows it were removed.
+ */
+export const addressedFiles = (text: string): readonly string[] =>
+  text.includes(ADDRESS_MARK) ? text.split(/\s+/).flatMap((word) => fileOfWord(word) ?? []) : [];
+
+/** Turns the addresses of these files into plain links, which open a file for no further reader. */
+export const withPlainLinks = (text: string, ids: ReadonlySet<string>): string =>
+  text.replace(/\S+/g, (word) =>
+    ids.has(fileOfWord(word) ?? '') ? word.slice(0, word.lastIndexOf(ADDRESS_MARK)) : word,
+  );
+
+/** An address is one whole word. One that is marked as gone opens nothing, and so does not count. */
+function fileOfWord(word: string): string | null {
+  const file = parseFileText(word)?.file;
+  return file === undefined || file.isGone ? null : file.id;
+}
+
 /** Marks those of a text's files as gone for which `exists` is false. */
 export function withFilesGone(text: string, exists: (id: string) => boolean): string {
   // The addresses are taken off the end of the text, one at a time.
@@ -137,16 +170,31 @@ export function withAbsoluteFileAddress(text: string, site: string | null): stri
   return `${text.slice(0, at)}${site}${text.slice(at)}`;
 }
 
-/** Rewrites a text for clients that show no files, with the file's name, size and address. */
-export function plainFileText(text: string): string {
-  const found = parseFileText(text);
-  if (found === null) return text;
-  const { caption, site, file } = found;
+/**
+ * Rewrites a text for clients that show no files, with each file's name, size and link.
+ * @param carrierOf returns the message that the link to a file must name, if any.
+ */
+export function plainFileText(text: string, carrierOf?: (id: string) => number | undefined): string {
+  let caption = text;
+  let described = '';
+  for (let count = 0; count < MAX_FILES; count += 1) {
+    const found = parseFileText(caption);
+    if (found === null) break;
 
-  const label = `${file.name} (${fileSizeText(file.bytes)})`;
-  const where = file.isGone ? 'is gone' : `${site ?? ''}${fileUrlPath(file)}`;
-  return `${caption === '' ? '' : `${caption} `}${label} ${where}`;
+    const { site, file } = found;
+    const where = file.isGone ? 'is gone' : `${site ?? ''}${fileLinkPath(file, carrierOf?.(file.id))}`;
+    caption = found.caption;
+    described = `${caption === '' ? '' : ' '}${file.name} (${fileSizeText(file.bytes)}) ${where}${described}`;
+  }
+  return caption + described;
 }
+
+/** The message whose text a line shows. An `edit` line has the new text of the message that it is about. */
+export const shownMessage = (line: {
+  readonly id: number;
+  readonly kind?: string;
+  readonly about?: number;
+}) => (line.kind === 'edit' ? (line.about ?? line.id) : line.id);
 
 const UNITS = ['bytes', 'kB', 'MB', 'GB'] as const;
 

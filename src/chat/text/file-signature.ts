@@ -1,6 +1,6 @@
 /*
- * With the setting `fileAccess=login`, a download must show that it comes from a login. The query `file-key`
- * gives a login its key, with which it signs the URL of any file.
+ * A download must show that it comes from a login. The query `file-key` gives a login its key, with which it
+ * signs the URL of any file.
  */
 
 export interface FileKey {
@@ -17,7 +17,8 @@ export type Hmac = (key: string, text: string) => string;
 export const fileSignatureQuery = ({ handle, secret }: FileKey, fileId: string, hmac: Hmac): string =>
   `login=${handle}&signature=${hmac(secret, fileId)}`;
 
-const SIGNATURE_QUERY = /\?login=\d{1,15}\.[0-9a-f]{32}&signature=[0-9a-f]{64}(?:&download|&again=\d{1,9})?/g;
+const SIGNATURE_QUERY =
+  /[?&]login=\d{1,15}\.[0-9a-f]{32}&signature=[0-9a-f]{64}(?:&download|&again=\d{1,9})?/g;
 
 /** Makes the signed URLs in a text bare, such as the copied address of a picture. */
 export const withoutFileSignatures = (text: string): string => text.replace(SIGNATURE_QUERY, '');

@@ -46,7 +46,7 @@ export type Access = Omit<Viewer, 'state' | 'edits'>;
 
 /**
  * The conversations that a reader covers. `with-open-rooms` adds the open rooms that show their history and
- * that the account could join. Only the query `preview` asks for it.
+ * that the account could join. Only the query `preview` and the checks of files ask for it.
  */
 export type ReadScope = 'own' | 'with-open-rooms';
 

@@ -11,7 +11,6 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { REQUIRE_FILE_LOGIN } from '../../config/file-access.ts';
 import { formatAddress, formatHost, correctedAddress, parseAddress } from '../../config/address.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
 import { programFile } from '../../config/folders.ts';
@@ -61,7 +60,6 @@ const LATER_STEPS: readonly (readonly [text: string, command: string])[] = [
     'Once the page has HTTPS, turn on push notifications for phones:',
     'npx --no conclave push on --contact you@example.com',
   ],
-  ['To make files require a login, so that former users cannot open them:', REQUIRE_FILE_LOGIN],
 ];
 
 /**

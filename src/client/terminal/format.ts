@@ -1,5 +1,5 @@
 import { NO_MESSAGE } from '../../chat/ids.ts';
-import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
+import { parseFileText, plainFileText, shownMessage } from '../../chat/text/file-address.ts';
 import { formerNameIn } from '../../chat/text/former-author.ts';
 import { withoutLiteralMarks } from '../../chat/text/literal-mark.ts';
 import { hasText } from '../../chat/text/whole-message.ts';
@@ -66,8 +66,8 @@ export function sentId(reply: ClientReply): number {
 }
 
 /** Formats a message as `name: text`. */
-export function formatMessage({ from, text }: PushedMessage): string {
-  return safeLine(`${from}: ${plainFileText(text)}`);
+export function formatMessage({ id, from, text }: PushedMessage): string {
+  return safeLine(`${from}: ${plainFileText(text, () => id)}`);
 }
 
 /**
@@ -284,7 +284,7 @@ export function formatConversationLine(
   referencedText?: string,
   style = PLAIN,
 ): string {
-  const { conversation, from, kind, text } = line;
+  const { conversation, from, kind } = line;
   const when = style.dim(formatLocalTime(line.time));
   const description = describeLine(line, referencedText, style);
 
@@ -295,7 +295,7 @@ export function formatConversationLine(
   // room message.
   if (conversation === from) {
     if (!hasText(line)) return `${when} ${description}`;
-    return `${when} ${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}`;
+    return `${when} ${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(line, style)}`;
   }
 
   // The user's own direct message, sent from another device.
@@ -314,9 +314,14 @@ function replyMarker({ about: targetId }: ConversationLine, referencedText: stri
 /**
  * Formats a message's text. Continuation lines are indented, so that none can pass for a separate message.
  */
-function shownText(text: string, { paint }: LineStyle): string {
+function shownText(line: ConversationLine, { paint }: LineStyle): string {
+  // A client cannot tell a forward from an original, so every link to a file names its message.
+  const { text } = line;
+  const message = shownMessage(line);
   const shown =
-    paint === undefined ? safeLines(withoutLiteralMarks(plainFileText(text))) : styledText(text, paint);
+    paint === undefined
+      ? safeLines(withoutLiteralMarks(plainFileText(text, () => message)))
+      : styledText(text, paint, message);
   return shown.replaceAll('\n', '\n  ');
 }
 
@@ -335,7 +340,7 @@ const HAS_MARKUP: ReadonlySet<string> = new Set(['text', 'edited', 'notice', 'ed
 function describeLine(line: ConversationLine, referencedText: string | undefined, style: LineStyle): string {
   const { kind, conversation, text } = line;
   const from = style.author(line.from);
-  const shown = shownText(text, HAS_MARKUP.has(kind) ? style : PLAIN);
+  const shown = shownText(line, HAS_MARKUP.has(kind) ? style : PLAIN);
 
   switch (kind) {
     case 'deleted':

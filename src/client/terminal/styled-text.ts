@@ -3,7 +3,7 @@
  * parts, and `render` turns that into styled text. `safeLines` escapes control characters.
  */
 
-import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
+import { parseAllFiles, plainFileText } from '../../chat/text/file-address.ts';
 import type { Markup } from '../../chat/text/inline-markup.ts';
 import { withoutLiteralMarks } from '../../chat/text/literal-mark.ts';
 import { markup } from '../../chat/text/markup.ts';
@@ -24,11 +24,12 @@ const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as co
 
 /**
  * A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`.
+ * @param message its ID, for the links to its files.
  */
-export function styledText(text: string, paint: Paint): string {
-  // If the message has a file, only its caption is markup. The file's name and address follow unstyled.
-  const caption = parseFileText(text)?.caption ?? text;
-  const fileSuffix = plainFileText(text).slice(caption.length);
+export function styledText(text: string, paint: Paint, message?: number): string {
+  // If the message has files, only its caption is markup. Their names and links follow unstyled.
+  const { caption } = parseAllFiles(text);
+  const fileSuffix = plainFileText(text, () => message).slice(caption.length);
 
   const parts = markup(safeLines(caption));
   const [first] = parts;

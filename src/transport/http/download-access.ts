@@ -1,37 +1,49 @@
-/* Decides who may download a file, by the setting `fileAccess` and by this node's own replica. */
+/*
+ * Decides who may download a file: operators, and the users who may read a message that carries it. A profile
+ * picture is public.
+ */
 
 import type { FastifyRequest } from 'fastify';
+import { runView } from '../../base/run-view.ts';
+import { parsePositive } from '../../base/whole-number.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
-import { isSignedByLogin } from '../file-keys.ts';
+import { signerOf } from '../file-keys.ts';
 
 export interface DownloadAccessSource {
   readonly views: () => FileViews;
-  /**
-   * What a download needs now; `link` if absent. It is `unknown` while a node that may need logins has not
-   * caught up since its start, and on a removed node. Its replica may then still have logins that have
-   * ended.
-   */
-  readonly fileAccess?: () => 'link' | 'login' | 'unknown';
   readonly isFromOperator: (request: FastifyRequest) => boolean;
 }
 
-export type DownloadAccess = 'allowed' | 'needs-login' | 'unknown';
+/** Only an operator learns whether a file is missing, or merely `hidden`. */
+export type DownloadAccess = 'allowed' | 'needs-login' | 'hidden';
 
-/** The result is valid only until the caller waits for something, because a login can end meanwhile. */
-export function downloadAccess(
+/** Whether the request needs no user's rights. */
+export const needsNoLogin = (request: FastifyRequest, id: string, source: DownloadAccessSource): boolean =>
+  source.isFromOperator(request) || source.views().isProfilePicture(id);
+
+/** Reads this node's replica. The result is valid only until the caller waits for something else. */
+export async function downloadAccess(
   request: FastifyRequest,
   id: string,
   source: DownloadAccessSource,
-): DownloadAccess {
-  const needed = source.fileAccess?.() ?? 'link';
-  if (needed === 'link' || source.isFromOperator(request)) return 'allowed';
-
-  const views = source.views();
-  if (views.isProfilePicture(id)) return 'allowed';
-  if (needed === 'unknown') return 'unknown';
+): Promise<DownloadAccess> {
+  if (needsNoLogin(request, id, source)) return 'allowed';
 
   const query = request.query as Readonly<Record<string, unknown>>;
-  return isSignedByLogin(views, id, query) ? 'allowed' : 'needs-login';
+  const carrier = carrierOf(request);
+  const decide = (): DownloadAccess => {
+    const views = source.views();
+    const account = signerOf(views, id, query);
+    if (account === null) return 'needs-login';
+    return views.mayOpen(account, id, carrier === undefined ? [] : [carrier]) ? 'allowed' : 'hidden';
+  };
+  return runView(source.views().read(decide));
+}
+
+/** The message that the URL names with `in=ID`, as one that carries the file. */
+export function carrierOf({ query }: FastifyRequest): number | undefined {
+  const { in: id } = query as Readonly<Record<string, unknown>>;
+  return typeof id === 'string' ? (parsePositive(id) ?? undefined) : undefined;
 }
 
 /**

@@ -1,8 +1,8 @@
 /*
  * Uploads and downloads of the files that are attached to messages. An upload is authorized by an upload
  * ticket, a signed and expiring token that a client gets over its chat connection. A download needs the
- * file's unguessable URL, and perhaps a login (`download-access.ts`). After the routes, this file has the
- * parsing of multipart forms and the format of tickets.
+ * login of a user who may read the file's message (`download-access.ts`). After the routes, this file has
+ * the parsing of multipart forms and the format of tickets.
  */
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
@@ -15,8 +15,7 @@ import { isUnexpired } from '../../base/expiry.ts';
 import { MIB } from '../../base/units.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
-import type { StoredFile } from '../../chat/state/message-metadata.ts';
-import { fileUrlPath } from '../../chat/text/file-address.ts';
+import { fileLinkPath, fileUrlPath } from '../../chat/text/file-address.ts';
 import { maxUploadBytes } from '../file-size-limits.ts';
 import {
   FileFolderError,
@@ -32,8 +31,10 @@ import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import { verifiedWhileRead } from '../../uploads/copy-verifier.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import {
+  carrierOf,
   downloadAccess,
   isNavigation,
+  needsNoLogin,
   type DownloadAccess,
   type DownloadAccessSource,
 } from './download-access.ts';
@@ -54,9 +55,10 @@ export interface FileRouteSource extends DownloadAccessSource {
    */
   readonly mayUpload?: (account: number) => boolean;
   /**
-   * Resolves when this node has applied everything acknowledged anywhere before the call, or after a timeout.
+   * Resolves with true when this node has applied everything acknowledged anywhere before the call, or with
+   * false after a timeout.
    */
-  readonly untilCurrent?: () => Promise<unknown>;
+  readonly untilCurrent?: () => Promise<boolean>;
   /** Whether the request comes from one of this cluster's pages, or not from a web page at all. */
   readonly isFromUs: (request: FastifyRequest) => boolean;
 }
@@ -68,8 +70,8 @@ export const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for fetching a missing file from the other nodes. */
 const FETCH_TIMEOUT_MS = 20_000;
 /**
- * The most downloads of unknown files that wait for this node to catch up. A node has no more connections
- * than this, so only requests whose clients have gone can exceed it.
+ * The most downloads that wait for this node to catch up. A node has no more connections than this, so only
+ * requests whose clients have gone can exceed it.
  */
 const MAX_WAITING_LOOKUPS = 512;
 
@@ -131,7 +133,7 @@ function declaredFileBytes({ raw }: FastifyRequest): number {
 
 /** `POST /files?ticket=…&name=photo.jpg` uploads a file, and `GET /files/ID/photo.jpg` downloads it. */
 export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): void {
-  const untilCurrent = coalesced(source.untilCurrent ?? (() => Promise.resolve()));
+  const untilCurrent = coalesced(source.untilCurrent ?? (() => Promise.resolve(true)));
 
   void app.register((uploads, _options, done) => {
     uploads.removeAllContentTypeParsers();
@@ -168,22 +170,24 @@ async function serveDownload(
   request: FastifyRequest<FileInPath>,
   reply: FastifyReply,
   source: FileRouteSource,
-  untilCurrent: () => Promise<unknown>,
+  untilCurrent: () => Promise<boolean>,
 ): Promise<FastifyReply> {
   const { id, name } = request.params;
   const { wait, download } = request.query as Readonly<Record<string, unknown>>;
   if (!isFileId(id)) return refuseUnknownFile(reply);
 
-  // This node may not have applied the file's message yet, or the caller's login.
-  const isServable = downloadAccess(request, id, source) === 'allowed' && findFile(request, source) !== null;
-  if (!isServable) await untilCurrent();
+  // This node may not know yet of the file or the login, or that the user has lost their rights. Operators
+  // and profile pictures depend on no such rights, so a node serves them even without a majority.
+  const isUnguarded = (): boolean => needsNoLogin(request, id, source);
+  const isCurrent = (isUnguarded() && source.views().find(id) !== null) || (await untilCurrent());
+  if (!isCurrent && !isUnguarded()) return refuseAccess(request, reply, 'unknown');
 
-  // The login comes first, so that a stranger does not learn whether the file exists.
-  const access = downloadAccess(request, id, source);
+  // The rights come first, so that an outsider does not learn whether the file exists.
+  const access = await downloadAccess(request, id, source);
   if (access !== 'allowed') return refuseAccess(request, reply, access);
 
   // The name must match, so that a link cannot rename the file.
-  const file = findFile(request, source);
+  const file = source.views().find(id);
   if (file === null || file.name !== name) return refuseUnknownFile(reply);
 
   const etag = `"${file.checksum}"`;
@@ -215,8 +219,8 @@ async function serveDownload(
       'No node that can be reached has this file just now: try again later.',
     );
 
-  // The login may have ended during that wait.
-  const accessNow = downloadAccess(request, id, source);
+  // The user may have lost their login or the message during that wait.
+  const accessNow = await downloadAccess(request, id, source);
   if (accessNow !== 'allowed') return refuseAccess(request, reply, accessNow);
 
   reply.headers({
@@ -235,61 +239,53 @@ async function serveDownload(
   return sendBytes(request, reply, source.store, id, etag, checkWhole);
 }
 
-function findFile(
-  request: FastifyRequest<FileInPath>,
-  { views, isFromOperator }: FileRouteSource,
-): StoredFile | null {
-  const { id } = request.params;
-  // To clients, an abandoned room is gone with its files. A backup still needs them.
-  if (views().isInAbandonedRoom(id) && !isFromOperator(request)) return null;
-  return views().find(id);
-}
-
 const refuseUnknownFile = (reply: FastifyReply): FastifyReply =>
-  refuse(reply, 404, 'not-found', 'There is no such file. It may have been deleted.');
+  refuse(
+    reply.header('cache-control', 'no-store'),
+    404,
+    'not-found',
+    'There is no such file. It may have been deleted, or be in a message that you cannot read.',
+  );
 
-/** Sends a browser to the page, which signs in and fetches the file. Any other request is refused. */
+/** Refuses a download. A browser without a login is sent to the page, which signs in and fetches the file. */
 function refuseAccess(
   request: FastifyRequest<FileInPath>,
   reply: FastifyReply,
-  access: Exclude<DownloadAccess, 'allowed'>,
+  access: Exclude<DownloadAccess, 'allowed'> | 'unknown',
 ): FastifyReply {
   reply.removeHeader('etag').header('cache-control', 'no-store');
-  if (isNavigation(request)) return reply.redirect(`/#${fileUrlPath(request.params)}`, 303);
+  if (access === 'hidden') return refuseUnknownFile(reply);
+  if (isNavigation(request))
+    return reply.redirect(`/#${fileLinkPath(request.params, carrierOf(request))}`, 303);
 
   if (access === 'needs-login')
-    return refuse(
-      reply,
-      401,
-      'no-login',
-      'Files need a login here. Open this URL in a browser, and sign in.',
-    );
+    return refuse(reply, 401, 'no-login', 'Files need a login. Open this URL in a browser, and sign in.');
   return refuse(
     reply.header('retry-after', '5'),
     503,
     'unavailable',
-    'This node has not caught up since its start, or was removed: try another node.',
+    'This node cannot check your rights, because it reaches no majority: try another node.',
   );
 }
 
 /**
  * Wraps the catching up (`run`) so that only one runs at a time, because anybody can cause it by requesting a
- * nonexistent file. Calls during a run share the next run. Beyond `MAX_WAITING_LOOKUPS`, they return at once.
+ * file. Calls during a run share the next run. Beyond `MAX_WAITING_LOOKUPS`, they fail at once.
  */
-function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
-  let running: Promise<unknown> = Promise.resolve();
-  let next: Promise<unknown> | null = null;
+function coalesced(run: () => Promise<boolean>): () => Promise<boolean> {
+  let running = Promise.resolve(false);
+  let next: Promise<boolean> | null = null;
   let waitingCount = 0;
 
   return () => {
-    if (waitingCount >= MAX_WAITING_LOOKUPS) return Promise.resolve();
+    if (waitingCount >= MAX_WAITING_LOOKUPS) return Promise.resolve(false);
     waitingCount += 1;
 
     // A run that has begun may miss what was acknowledged since, so the caller waits for the one after it.
     next ??= running.then(() => {
       next = null;
       waitingCount = 0;
-      running = run().catch(() => undefined);
+      running = run().catch(() => false);
       return running;
     });
     return next;

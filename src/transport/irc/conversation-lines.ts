@@ -238,8 +238,9 @@ function textLines(
 
 /** A message's text as the client shows it. It spells out what the client cannot learn from tags. */
 function bodyOf(session: IrcSession, line: Line, text: string): string {
-  const { site, clock } = session.context;
-  const body = withPrefix(replyPrefix(session, line), plainFileText(withAbsoluteFileAddress(text, site)));
+  const { site, clock, chat } = session.context;
+  const plain = plainFileText(withAbsoluteFileAddress(text, site), (id) => chat.files().carrierIn(line, id));
+  const body = withPrefix(replyPrefix(session, line), plain);
 
   const isOld = clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
   if (!isOld || session.capabilities.has('server-time')) return body;

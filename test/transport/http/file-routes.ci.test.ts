@@ -4,7 +4,6 @@
  * message refers to it.
  */
 
-import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
@@ -13,7 +12,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { accountIndex, clientKey, type ClientKey } from '../../../src/chat/ids.ts';
-import { fileSignatureQuery } from '../../../src/chat/text/file-signature.ts';
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { FileViews } from '../../../src/chat/views/file-views.ts';
 import { FileFolder } from '../../../src/uploads/file-folder.ts';
 import type { FilePeers, ReferencedFile } from '../../../src/uploads/upload.ts';
@@ -23,6 +22,7 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import { issueFileKey } from '../../../src/transport/file-keys.ts';
 import { signUploadTicket } from '../../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../../src/transport/http/http-server.ts';
+import { signerWith } from '../../support/file-signer.ts';
 import { until } from '../../support/until.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
@@ -34,6 +34,7 @@ const ID = '568090a7a37d8a95b227c0304fface95';
 const MAX_BYTES = 1_000_000;
 /** An account that was banned after it got its upload ticket. */
 const BANNED = 7;
+const sign = signerWith(issueFileKey(KEY, accountIndex(1), clientKey('phone')));
 const self = nodeId('n1');
 const noPeers: FilePeers = {
   send: () => Promise.reject(new Error('nobody')),
@@ -51,8 +52,9 @@ describe('file routes', () => {
   const sent = new Map<string, ReferencedFile>();
   /** Files whose messages other nodes have applied, and this node has not applied yet. */
   const notYetApplied: ReferencedFile[] = [];
-  /** The clients that are logged in; null if files need no login. */
-  let logins: readonly ClientKey[] | null;
+  /** The clients that are logged in. */
+  let logins: readonly ClientKey[];
+  let reachesMajority: boolean;
 
   const startServer = async (leaveFree = 0): Promise<void> => {
     store = new FileStore({
@@ -77,7 +79,8 @@ describe('file routes', () => {
       limits: { file: MAX_BYTES, inAll: 1e9, ofSender: 1e9 },
       signingKeyOf: () => KEY,
       refusalOfUpload: () => null,
-      isInAbandonedRoom: () => false,
+      read: (view: () => unknown) => new ChatMachine().files().read(view),
+      mayOpen: (_account: number, id: string) => sent.has(id),
       isProfilePicture: () => false,
       loggedInClients: () => logins,
       find: (id: string) => sent.get(id) ?? null,
@@ -90,10 +93,10 @@ describe('file routes', () => {
       files: {
         store,
         views: () => views,
-        fileAccess: () => (logins === null ? 'link' : 'login'),
         mayUpload: (account) => account !== BANNED,
         untilCurrent: async () => {
           for (const file of notYetApplied.splice(0)) sent.set(file.id, file);
+          return reachesMajority;
         },
       },
     });
@@ -119,19 +122,20 @@ describe('file routes', () => {
       method: 'POST',
       body,
     });
-  /** Uploads a file, marks it as attached to a message, and returns its URL. */
+  /** Uploads a file, marks it as attached to a message, and returns its signed URL. */
   const uploadAndAttach = async (name: string, body: Buffer<ArrayBuffer>, id: string): Promise<string> => {
     const file = (await (await upload(name, body, uploadTicketFor(id))).json()) as ReferencedFile & {
       path: string;
     };
     sent.set(id, file);
-    return site() + file.path;
+    return sign(site() + file.path);
   };
 
   beforeEach(() => {
     folder = temporaryFolder();
     sent.clear();
-    logins = null;
+    logins = [clientKey('laptop'), clientKey('phone')];
+    reachesMajority = true;
   });
   afterEach(async () => {
     await server.close();
@@ -217,15 +221,24 @@ describe('file routes', () => {
     const answers = await Promise.all([url, url, url].map((address) => fetch(address)));
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     // A file that no node has a message for is still not found.
-    expect((await fetch(url.replace(ID, 'b'.repeat(32)))).status).toBe(404);
+    expect((await fetch(sign(`${site()}/files/${'b'.repeat(32)}/a`))).status).toBe(404);
+  });
+
+  it('refuses a download if it cannot catch up, because the user may have lost the message', async () => {
+    await startServer();
+    const url = await uploadAndAttach('a.gif', GIF, ID);
+    reachesMajority = false;
+    const { status, headers } = await fetch(url);
+    expect([status, headers.get('retry-after'), headers.get('cache-control')]).toEqual([
+      503,
+      '5',
+      'no-store',
+    ]);
   });
 
   it('refuses a download whose login ends while the node fetches the bytes', async () => {
     await startServer();
-    const key = issueFileKey(KEY, accountIndex(1), clientKey('phone'));
-    const hmac = (secret: string, id: string) => createHmac('sha256', secret).update(id).digest('hex');
-    const url = `${await uploadAndAttach('a.gif', GIF, ID)}?${fileSignatureQuery(key, ID, hmac)}`;
-    logins = [clientKey('laptop'), clientKey('phone')];
+    const url = await uploadAndAttach('a.gif', GIF, ID);
     expect((await fetch(url)).status).toBe(200);
 
     vi.spyOn(store, 'find').mockImplementation(async () => {

@@ -11,7 +11,7 @@ import { chosenOnly } from '../../../chat/state/login-and-mail.ts';
 import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
 import { isBookkeeping, shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import type { PeopleViews, UnlinkedAccounts } from '../../../chat/views/people-views.ts';
-import type { WaysIn } from '../../../config/file-access.ts';
+import type { WaysIn } from '../../../config/ways-in.ts';
 import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import { send } from './admin-replies.ts';
@@ -59,7 +59,7 @@ export function addPeopleRoutes(
 }
 
 /** Who can get a login. */
-export const waysIn = async ({ registration, access, guests, provider }: PeopleViews): Promise<WaysIn> => ({
+const waysIn = async ({ registration, access, guests, provider }: PeopleViews): Promise<WaysIn> => ({
   registration,
   withoutPassword: await runView(access.withoutPassword()),
   ...(guests.count > 0 && {

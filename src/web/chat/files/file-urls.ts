@@ -5,25 +5,28 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { fileUrlPath, type FileAddress } from '../../../chat/text/file-address.ts';
+import { fileLinkPath } from '../../../chat/text/file-address.ts';
 import {
   fileSignatureQuery,
   withoutFileSignatures,
   type FileKey,
   type Hmac,
 } from '../../../chat/text/file-signature.ts';
+import type { SentFile } from '../../../client/messages.ts';
 import { firstNodeUrl, nodesInOrder } from '../../shared/connections/site-nodes.ts';
 import { connectionCount, silencesOf } from '../session/connection.ts';
 import { fileKey } from '../session/file-key.ts';
 import { useStore, type Store } from '../session/store.ts';
 
-export type NamedFile = Pick<FileAddress, 'id' | 'name'>;
+export type NamedFile = Pick<SentFile, 'id' | 'name' | 'message'>;
 
 /** `crypto.subtle` is not available over plain HTTP. */
 const hmacOf: Hmac = (key, text) => bytesToHex(hmac(sha256, utf8ToBytes(key), utf8ToBytes(text)));
 
+const linkOf = (file: NamedFile): string => fileLinkPath(file, file.message);
+
 const pathOf = (file: NamedFile, key: FileKey | null): string =>
-  fileUrlPath(file) + (key === null ? '' : `?${fileSignatureQuery(key, file.id, hmacOf)}`);
+  key === null ? linkOf(file) : withParameter(linkOf(file), fileSignatureQuery(key, file.id, hmacOf));
 
 const withParameter = (path: string, parameter: string): string =>
   `${path}${path.includes('?') ? '&' : '?'}${parameter}`;
@@ -32,7 +35,7 @@ const withParameter = (path: string, parameter: string): string =>
 export function useFileUrls(file: NamedFile, keys: Store<FileKey | 'pending' | null> = fileKey): string[] {
   const key = useStore(keys);
   useStore(connectionCount);
-  const path = useMemo(() => (key === 'pending' ? null : pathOf(file, key)), [file.id, file.name, key]);
+  const path = useMemo(() => (key === 'pending' ? null : pathOf(file, key)), [linkOf(file), key]);
   if (path === null) return [];
 
   // Behind a proxy, all nodes have one address. Only a changed URL makes the browser drop a stuck request.
@@ -46,7 +49,7 @@ export function useFileUrls(file: NamedFile, keys: Store<FileKey | 'pending' | n
 export function download(file: NamedFile): void {
   const key = fileKey.value;
   // Without the key, a new tab fetches the file.
-  if (key === 'pending') return void open(`/#${fileUrlPath(file)}`, '_blank', 'noopener');
+  if (key === 'pending') return void open(`/#${linkOf(file)}`, '_blank', 'noopener');
 
   // Browsers ignore the attribute `download` for another origin. Without the parameter, they would show a
   // picture in a tab, with its signature in the address bar.
@@ -61,7 +64,7 @@ const MIDDLE_BUTTON = 1;
 /** The attributes of a link that downloads a file. Copying it gives the URL without a signature. */
 export const downloadLink = (file: NamedFile): JSX.IntrinsicElements['a'] => ({
   ...linkAttributes(file),
-  href: location.origin + fileUrlPath(file),
+  href: location.origin + linkOf(file),
   onClick(event) {
     event.preventDefault();
     download(file);

@@ -113,7 +113,7 @@ export const FileTiles = ({ lines }: { readonly lines: readonly ConversationLine
       const { caption, files } = parseAllFiles(text);
       return files.map((file, at) => (
         <li key={`${id} ${at}`} class="tile" data-id={id}>
-          <FileView file={{ ...file, caption }} />
+          <FileView file={{ ...file, caption, message: id }} />
         </li>
       ));
     })}

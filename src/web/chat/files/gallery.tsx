@@ -24,9 +24,9 @@ export function Gallery({ lines, children }: GalleryProps): JSX.Element {
   const open = useCallback((file: SentFile) => setShown(file), []);
 
   // The lines are searched for pictures only while one is open.
-  const pictures = (shown === null ? [] : lines).flatMap(({ text }) => {
+  const pictures = (shown === null ? [] : lines).flatMap(({ id, text }) => {
     const { caption, files } = parseAllFiles(text);
-    return files.map((file) => ({ ...file, caption })).filter(isPicture);
+    return files.map((file) => ({ ...file, caption, message: id })).filter(isPicture);
   });
 
   return (

@@ -1,11 +1,12 @@
 /*
- * The page of one file. If files need a login, a node sends a browser here from the file's URL, such as one
- * in an email. A picture, video or sound is shown, and any other file is downloaded.
+ * The page of one file. A node sends a browser here from the file's unsigned URL, such as one on IRC. A
+ * picture, video or sound is shown, and any other file is downloaded.
  */
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { parseFileText, type FileAddress } from '../../../chat/text/file-address.ts';
+import { parseFileText } from '../../../chat/text/file-address.ts';
+import type { SentFile } from '../../../client/messages.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { ConnectionBanner } from '../navigation/connection-banner.tsx';
@@ -15,8 +16,11 @@ import { useAsyncEffect } from '../ui/async-effect.ts';
 import { download, probeFile, useFileUrls } from './file-urls.ts';
 import { FileView, useSource } from './files.tsx';
 
-/** Returns the file that the page's address names, as in `/#/files/ID/photo.jpg`; null for any other. */
-export function useLinkedFile(): FileAddress | null {
+/** Captures the file's path, and the message that carries it, as in `#/files/ID/photo.jpg?in=17`. */
+const LINK = /^#(\/files\/[^?]+)(?:\?in=(\d{1,15}))?$/;
+
+/** Returns the file that the page's address names; null for any other address. */
+export function useLinkedFile(): SentFile | null {
   const [, setHash] = useState(location.hash);
   useEffect(() => {
     const onHashChange = (): void => setHash(location.hash.startsWith('#/files/') ? location.hash : '');
@@ -25,12 +29,14 @@ export function useLinkedFile(): FileAddress | null {
   }, []);
 
   // The size and the type are not known yet.
-  const { hash } = location;
-  return hash.startsWith('#/files/') ? (parseFileText(`${hash.slice(1)}?bytes=0`)?.file ?? null) : null;
+  const [, path = '', carrier] = LINK.exec(location.hash) ?? [];
+  const file = parseFileText(`${path}?bytes=0`)?.file;
+  if (file === undefined) return null;
+  return { ...file, caption: '', message: carrier === undefined ? undefined : Number(carrier) };
 }
 
 interface LinkedFileProps {
-  readonly linked: FileAddress;
+  readonly linked: SentFile;
   readonly state: ChatState;
 }
 
@@ -40,10 +46,12 @@ export function LinkedFile({ linked, state }: LinkedFileProps): JSX.Element {
   const renderFile = (): JSX.Element => {
     if (found === null) return <p role="status">{say('loading')}</p>;
     if (found === 'unreachable') return <p role="status">{`${linked.name} ${say('notReachable')}`}</p>;
+    if (found.isGone)
+      return <p role="status">{say('This file was deleted, or is in a message that you cannot read.')}</p>;
     return (
       <>
         {found.type.startsWith('image/') && <Picture file={found} />}
-        <FileView file={{ ...found, caption: '' }} />
+        <FileView file={found} />
       </>
     );
   };
@@ -61,8 +69,8 @@ export function LinkedFile({ linked, state }: LinkedFileProps): JSX.Element {
 }
 
 /** Asks a node for the file's size and type. An unreachable file is tried again when the page reconnects. */
-function useDetails(linked: FileAddress, isLoaded: boolean): FileAddress | 'unreachable' | null {
-  const [found, setFound] = useState<FileAddress | 'unreachable' | null>(null);
+function useDetails(linked: SentFile, isLoaded: boolean): SentFile | 'unreachable' | null {
+  const [found, setFound] = useState<SentFile | 'unreachable' | null>(null);
   const urls = useFileUrls(linked);
   const connections = useStore(connectionCount);
 
@@ -83,7 +91,7 @@ function useDetails(linked: FileAddress, isLoaded: boolean): FileAddress | 'unre
   return found;
 }
 
-function Picture({ file }: { readonly file: FileAddress }): JSX.Element | null {
+function Picture({ file }: { readonly file: SentFile }): JSX.Element | null {
   const { address, key, status, onError } = useSource(useFileUrls(file));
   if (status !== 'shown') return null;
   return <img key={key} src={address} alt={file.name} crossOrigin="anonymous" onError={onError} />;

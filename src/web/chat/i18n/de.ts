@@ -907,6 +907,7 @@ export const texts: Language['texts'] = {
   nobodyWasNotified: 'Mit {names} wurde niemand benachrichtigt. Schreib den ganzen Namen oder wähle einen aus der Liste.',
   'Close this dialog, then try again.': 'Schließ diesen Dialog und versuch es noch einmal.',
   'Drop it into a conversation where you can write.': 'Leg es in einem Gespräch ab, in dem du schreiben kannst.',
+  'This file was deleted, or is in a message that you cannot read.': 'Diese Datei wurde gelöscht oder gehört zu einer Nachricht, die du nicht lesen kannst.',
   'The browser received no file. Save it first, then drop it again.': 'Der Browser hat keine Datei erhalten. Speichere sie zuerst und leg sie dann erneut ab.',
   'It is a folder. Send its files, or a zip file of it.': 'Das ist ein Ordner. Sende seine Dateien oder eine Zip-Datei davon.',
   'It was moved or deleted.': 'Sie wurde verschoben oder gelöscht.',

@@ -907,6 +907,7 @@ export const texts: Language['texts'] = {
   nobodyWasNotified: 'Nadie ha recibido un aviso por {names}. Escribe un nombre completo o elige uno de la lista.',
   'Close this dialog, then try again.': 'Cierra este diálogo y vuelve a intentarlo.',
   'Drop it into a conversation where you can write.': 'Suéltalo en una conversación en la que puedas escribir.',
+  'This file was deleted, or is in a message that you cannot read.': 'Este archivo se eliminó o está en un mensaje que no puedes leer.',
   'The browser received no file. Save it first, then drop it again.': 'El navegador no recibió ningún archivo. Guárdalo primero y vuelve a soltarlo.',
   'It is a folder. Send its files, or a zip file of it.': 'Es una carpeta. Envía sus archivos o un archivo zip.',
   'It was moved or deleted.': 'Se ha movido o eliminado.',

@@ -907,6 +907,7 @@ export const texts: Language['texts'] = {
   nobodyWasNotified: 'Personne n’a été notifié par {names}. Écrivez un nom complet, ou choisissez-en un dans la liste.',
   'Close this dialog, then try again.': 'Fermez cette boîte de dialogue, puis réessayez.',
   'Drop it into a conversation where you can write.': 'Déposez-le dans une conversation où vous pouvez écrire.',
+  'This file was deleted, or is in a message that you cannot read.': 'Ce fichier a été supprimé ou se trouve dans un message que vous ne pouvez pas lire.',
   'The browser received no file. Save it first, then drop it again.': 'Le navigateur n’a reçu aucun fichier. Enregistrez-le, puis déposez-le à nouveau.',
   'It is a folder. Send its files, or a zip file of it.': 'C’est un dossier. Envoyez ses fichiers ou une archive zip.',
   'It was moved or deleted.': 'Il a été déplacé ou supprimé.',

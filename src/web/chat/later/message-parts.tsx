@@ -47,7 +47,7 @@ export function BuiltInText({ line }: { readonly line: ConversationLine }): JSX.
   // The user's note may have markup, but the display name of a recipient must stay text.
   return (
     <>
-      {isReminder ? <Text text={text} /> : <RawText text={text} />}
+      {isReminder ? <Text text={text} id={line.id} /> : <RawText text={text} />}
       {isReminder && parsed.message > 0 && savedIds.has(parsed.message) && renderSaved(parsed.message)}
       <p class="actions outlined">
         {item !== undefined && renderReminderButtons(item)}

@@ -56,6 +56,9 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
 
+  const id = useContext(MessageIdContext);
+  const message = id === Infinity ? undefined : id;
+
   // The caption of files is rendered above them, as a text of its own.
   const [file, secondFile] = files;
   if (file !== undefined)
@@ -63,12 +66,12 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
       <>
         {text !== '' && <FormattedText text={text} from={from} />}
         {secondFile === undefined ? (
-          <FileView file={{ ...file, caption: text }} />
+          <FileView file={{ ...file, caption: text, message }} />
         ) : (
           <ol class="file-tiles">
             {files.map((one, at) => (
               <li key={at} class="tile">
-                <FileView file={{ ...one, caption: '' }} />
+                <FileView file={{ ...one, caption: '', message }} />
               </li>
             ))}
           </ol>

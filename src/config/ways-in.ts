@@ -1,0 +1,13 @@
+/** Who can get a login. A field is missing if that is unknown. */
+export interface WaysIn {
+  readonly registration?: string | undefined;
+  /** The names of some unbanned accounts that have no password. */
+  readonly withoutPassword?: readonly string[] | undefined;
+  /** Set if the chat has guests, or has invited some. */
+  readonly guests?: {
+    /** Whom single sign-on admits, if it is on: `everyone`, or a claim such as `groups=staff`. */
+    readonly providerAdmits?: string | undefined;
+    /** Whether guests must use single sign-on too. */
+    readonly needProvider?: boolean;
+  };
+}
