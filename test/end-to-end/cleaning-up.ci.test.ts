@@ -6,6 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { newFileSigner } from '../support/file-signer.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { conclave } from '../support/conclave.ts';
@@ -107,7 +108,8 @@ it("an abandoned room's file is served to operators, but its link works only aft
   const { id, path } = (await response.json()) as { id: string; path: string };
   for (const line of ['join|#legal', `file|#legal|${id}|`, 'leave|#legal']) await hal.askAll(line);
   hal.destroy();
-  const download = () => fetch(new URL(path, uploadUrl));
+  const sign = await newFileSigner(await cluster.connect('n1'), 'hal123');
+  const download = () => fetch(new URL(sign(path), uploadUrl));
 
   const [advice] = /rooms restore \d+/.exec(await cli('users delete gus')) ?? [];
   expect((await download()).status).toBe(404);

@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../src/client/index.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { conclave } from '../support/conclave.ts';
+import { newFileSigner, type FileSigner } from '../support/file-signer.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -32,6 +33,7 @@ interface Uploaded {
 
 describe('uploaded files', () => {
   let cluster: RealCluster;
+  let sign: FileSigner;
 
   const site = (node: string): string => {
     const { host, port } = cluster.node(node).http;
@@ -67,7 +69,7 @@ describe('uploaded files', () => {
   };
   /** Returns the file's bytes, or undefined if the node does not serve it. */
   const download = async (node: string, path: string): Promise<Buffer | undefined> => {
-    const response = await fetch(site(node) + path);
+    const response = await fetch(site(node) + sign(path));
     return response.ok ? Buffer.from(await response.arrayBuffer()) : undefined;
   };
 
@@ -83,6 +85,7 @@ describe('uploaded files', () => {
     await until('the room exists', async () =>
       /you created|already a room/.test(await ann.ask('create|#hall')),
     );
+    sign = await newFileSigner(await cluster.connect('n1'), 'ann123|secret words');
   });
   afterAll(() => cluster.remove());
 

@@ -151,10 +151,8 @@ it('no route shows a name, or changes a role, without an operator key', async ()
 });
 
 it('doctor names the settings that weaken the limits, until they are changed', async () => {
-  expect(await conclave.report(cluster, 'doctor')).toMatch(
-    /a guest could log in to one[^]*A deactivated guest can still open/,
-  );
-  await conclave(cluster, 'settings', 'fileAccess=login', 'openAccounts=nowhere');
+  expect(await conclave.report(cluster, 'doctor')).toContain('a guest could log in to one');
+  await conclave(cluster, 'settings', 'openAccounts=nowhere');
   expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
 });
 

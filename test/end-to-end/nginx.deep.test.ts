@@ -149,7 +149,7 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
 
   it('logs no secret of a URL, even when the node is down', async () => {
     const path = `/files/${'0'.repeat(32)}/a.txt?signature=secret`;
-    expect((await send(path)).body).toContain('no such file');
+    expect((await send(path)).body).toContain('Files need a login');
     await cluster.kill('n1');
     for (const one of [...SECRET_PATHS, '/nodes?last']) expect((await send(one)).status).toBe(502);
 

@@ -50,7 +50,7 @@ describe('documented proxy configurations', () => {
       limits: { file: UPLOAD.length },
       signingKeyOf: () => 'a key',
       find: () => file,
-      isInAbandonedRoom: () => false,
+      isProfilePicture: () => true,
     };
     node = await startHttpServer({
       address: { host: '127.0.0.1', port: 0 },

@@ -14,6 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseFileText } from '../../src/chat/text/file-address.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { conclave } from '../support/conclave.ts';
+import { newFileSigner, type FileSigner } from '../support/file-signer.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -26,6 +27,7 @@ const SINGLE = 'xoxb-1234567890-1234567890-abcdefghijklmnopqrstuvwx';
 
 let cluster: RealCluster;
 let ann: LineClient;
+let sign: FileSigner;
 
 const siteOf = (id = 'n2'): string => `http://${formatAddress(cluster.node(id).http)}`;
 
@@ -34,8 +36,8 @@ const lastLine = async (room: string): Promise<string> => (await request(`histor
 
 /** Downloads the file of a line from another node than the one that received it. */
 async function download(line = ''): Promise<Buffer> {
-  const path = /\/files\/[^?]+/.exec(line)?.[0];
-  const response = await fetch(`${siteOf('n3')}${path}`);
+  const path = /\/files\/[^?]+/.exec(line)![0];
+  const response = await fetch(`${siteOf('n3')}${sign(path)}`);
   return Buffer.from(await response.arrayBuffer());
 }
 
@@ -73,6 +75,7 @@ beforeAll(async () => {
   await ann.ask('1|ann');
   await until('the cluster supports rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
   await request('create|#dev');
+  sign = await newFileSigner(await cluster.connect('n1'), 'ann123');
   await request('create|#board');
 
   await request(`hook|#ops|single|${SINGLE}`);
@@ -202,7 +205,7 @@ describe('an upload without a channel', () => {
     const before = await lastLine('#ops');
     const { permalink } = await uploadPrivately('salaries.csv', SINGLE);
 
-    expect([await lastLine('#ops'), (await fetch(permalink)).status]).toEqual([before, 404]);
+    expect([await lastLine('#ops'), (await fetch(sign(permalink))).status]).toEqual([before, 404]);
   });
 
   it('is attached to a post that shows its permalink, which then works', async () => {
@@ -213,7 +216,7 @@ describe('an upload without a channel', () => {
       caption: expect.stringContaining(`see ${permalink} today`),
       file: { id },
     });
-    expect(await (await fetch(permalink)).text()).toBe('shown.txt');
+    expect(await (await fetch(sign(permalink))).text()).toBe('shown.txt');
   });
 
   it('takes the place of a link without a label, and is a link when the post is repeated', async () => {
@@ -250,7 +253,7 @@ describe('an upload without a channel', () => {
     await slack(SINGLE).chat.postMessage({ channel: 'ops', text: permalink, blocks });
 
     expect(await lastLine('#ops')).toMatch(/theirs$/);
-    expect((await fetch(permalink)).status).toBe(404);
+    expect((await fetch(sign(permalink))).status).toBe(404);
   });
 });
 

@@ -139,7 +139,6 @@ beforeAll(async () => {
   await operator('/mail', { server: mail.address, from: 'chat@example.com' });
   await operator('/push', { push: 'on' });
   await operator('/push/services', { services: 'localhost:1' });
-  await conclave(cluster, 'settings', 'fileAccess=login');
 
   const [ann, phone] = [await signUp('ann'), new Browser()];
   await ann.ask(`push|https://localhost:1/phone|${phone.key}|${phone.auth}`);

@@ -1,6 +1,7 @@
 /* Upload tickets on real nodes. The tests share one cluster. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { newFileSigner } from '../support/file-signer.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -42,12 +43,13 @@ describe('upload tickets on real nodes', () => {
     await cluster.hashesAtOneIndex();
     const { id, path } = (await (await post('n2', ticket)).json()) as { id: string; path: string };
     await ann.ask(`file|#ann|${id}|`);
-    expect(await (await fetch(`${site('n3')}${path}`)).text()).toBe('invoice');
+    const sign = await newFileSigner(await cluster.connect('n1'), 'ann123');
+    expect(await (await fetch(`${site('n3')}${sign(path)}`)).text()).toBe('invoice');
     const line = (await ann.askAll('history|#ann')).find((it) => it.includes(id)) ?? '';
     await ann.ask(`delete|${/^\[(\d+)/.exec(line)?.[1]}`);
     await cluster.hashesAtOneIndex();
     for (const node of cluster.ids) {
-      expect((await fetch(`${site(node)}${path}`)).status).toBe(404);
+      expect((await fetch(`${site(node)}${sign(path)}`)).status).toBe(404);
       expect(await (await post(node, ticket)).json()).toMatchObject({ code: 'sent-already' });
     }
   });

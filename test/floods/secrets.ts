@@ -110,7 +110,8 @@ const MAKERS: Readonly<Record<SecretKind, Maker>> = {
     const id = fileIdIn((await ask(stage, { path, body: Buffer.alloc(DOWNLOAD_BYTES) })).text);
     await stage.chat(logIn(user), `create|#${user}-files`, `file|#${user}-files|${id}|`);
     const revoke = () => stage.operate([`/people/${user}/ban`, {}], [`/people/${user}/unsay`, {}]);
-    return { values: [id], revoke };
+    const signed = await stage.signedPath(`${user}123|${PASSWORD}`, `/files/${id}/a.txt`);
+    return { values: [signed.slice('/files/'.length)], revoke };
   },
 
   async 'confirmation link'(stage, user) {

@@ -14,10 +14,12 @@ import {
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
 import type { Route } from '../../src/transport/http/admin/admin-guard.ts';
+import { newFileSigner } from '../support/file-signer.ts';
 import { CLIENT, ConfigurableProvider } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { Browser, PushService, type PushAnswering } from '../support/push-service.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
+import { LineClient } from '../support/line-client.ts';
 import { until } from '../support/until.ts';
 import { ChatClient, LOOPBACK, sendRequest, succeeded, type HttpCall, type HttpResponse } from './clients.ts';
 import { PORTS, times, type Port, type Trouble } from './flood.ts';
@@ -229,6 +231,12 @@ export class Stage {
     } finally {
       client.close();
     }
+  }
+
+  /** Signs the path of a file with a new login. @param login the fields of the command `0`. */
+  async signedPath(login: string, path: string): Promise<string> {
+    const connection = await LineClient.connect({ host: LOOPBACK, port: this.ports.client });
+    return (await this.node.during('a file key is issued', newFileSigner(connection, login)))(path);
   }
 
   /** Runs scripts on several connections, because a login waits for the commands before it. */

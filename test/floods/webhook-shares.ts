@@ -72,7 +72,7 @@ export class WebhookShares {
     const upload = stage.request({ path: `/files?ticket=${ticketIn(reply)}&name=a.txt`, body: 'a' });
     const id = fileIdIn((await stage.node.during('the file is stored', upload)).text);
     await stage.chat(logInAs('ann'), `file|#ann|${id}|`);
-    this.#filePath = `/files/${id}/a.txt`;
+    this.#filePath = await stage.signedPath('ann123', `/files/${id}/a.txt`);
   }
 
   /** Rejects if the flood displaces the bystander's data, or gets nothing through. */

@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import { request, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { newFileSigner } from '../support/file-signer.ts';
 import { ConnectionEndedError, LineClient } from '../support/line-client.ts';
 import { check, eventually, majorityOf, picked } from './claims.ts';
 import { spaceAt } from './host/disks.ts';
@@ -138,8 +139,9 @@ export class User {
   }
 
   /** Downloads a file from this node. Resolves with null if that fails. */
-  download(node: SiteNode, { id, name }: UploadedFile): Promise<Buffer | null> {
-    return this.#http(node, `/files/${id}/${name}`);
+  async download(node: SiteNode, { id, name }: UploadedFile): Promise<Buffer | null> {
+    const sign = await newFileSigner(await this.#connect(node), 'ann123');
+    return this.#http(node, sign(`/files/${id}/${name}`));
   }
 
   #connect({ machine: { host }, ports }: SiteNode): Promise<LineClient> {

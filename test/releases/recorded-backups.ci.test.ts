@@ -9,6 +9,7 @@ import { openFiles } from '../../src/import-export/archive-files.ts';
 import { readBackup } from '../../src/node/backups/saved-chat.ts';
 import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { Command } from '../support/command.ts';
+import { newFileSigner } from '../support/file-signer.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { Dialogue } from './dialogue.ts';
@@ -92,7 +93,8 @@ async function expectAddedRoom(cluster: RealCluster, uploads: readonly Buffer[])
   expect(history).toContain(LAST_TEXT);
 
   const paths = history.match(/\/files\/\S+/g) ?? [];
-  expect(await Promise.all(paths.map((path) => download(cluster, path)))).toEqual(uploads);
+  const sign = await newFileSigner(await cluster.connect('n1'), `${name}123|${password}`);
+  expect(await Promise.all(paths.map((path) => download(cluster, sign(path))))).toEqual(uploads);
 }
 
 async function download(cluster: RealCluster, path: string): Promise<Buffer> {
@@ -151,9 +153,11 @@ describe.each(RELEASES_WITH_BACKUP)('a backup of release %s', (version) => {
     await expectAddedRoom(cluster, uploads);
     for (const { id, name } of lines.flatMap(({ file }) => file ?? [])) {
       const saved = readFileSync(join(folder, `${BACKUP}.files`, id));
-      expect((await download(cluster, `/files/${id}/${encodeURIComponent(name)}`)).equals(saved), name).toBe(
-        true,
-      );
+      const { status, body } = await requestHttp(formatAddress(cluster.node('n1').http), fileUrlPath({ id, name }), {
+        credentials: operatorCredentials({ config: cluster.config.file }),
+        timeoutMs: 60_000,
+      });
+      expect([status, body.equals(saved)], name).toEqual([200, true]);
     }
 
     await expectStoredChat(

@@ -1,5 +1,5 @@
 /*
- * The page on a cluster whose files need a login. Each node has a host of its own, over plain HTTP. The tests
+ * The page signs its downloads. Each node has a host of its own, over plain HTTP. The tests
  * share one cluster, and run in order.
  */
 
@@ -73,9 +73,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
     await cluster?.remove();
   });
 
-  it('shows them in a page that was open when the setting changed, and again after a reload', async () => {
-    await conclave(cluster, 'settings', 'fileAccess=login');
-    await cluster.hashesAtOneIndex();
+  it('shows, plays and downloads files after a reload', async () => {
     const refused: string[] = [];
     ann.page.on('response', (response) => void (response.status() === 401 && refused.push(response.url())));
 
@@ -111,12 +109,12 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
     const field = ann.page.locator('.composer textarea');
     await field.fill('see ');
     await ann.page.keyboard.insertText(signed);
-    await until('the URL is bare', async () => (await field.inputValue()) === `see ${signed.split('?')[0]}`);
+    await until('the URL is bare', async () => (await field.inputValue()) === `see ${signed.split('&')[0]}`);
   });
 
   it('opens a copied link after a sign-in, and shows no signature in the address bar', async () => {
     const archiveLink = (await linkTo('Büro').getAttribute('href'))!;
-    expect(archiveLink).not.toContain('?');
+    expect(archiveLink).toMatch(/\?in=\d+$/);
     const { page } = await Person.open(cluster, 'n2', 'ann', browser);
     await page.goto(archiveLink);
 
@@ -126,7 +124,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
     const signIn = () => page.getByRole('button', { name: 'Sign in' }).last().click();
     expect(await downloaded(page, signIn)).toEqual([FILES[3]!.name, ARCHIVE]);
 
-    const [pictureLink = ''] = (await ann.page.locator('.picture img').getAttribute('src'))!.split('?');
+    const [pictureLink = ''] = (await ann.page.locator('.picture img').getAttribute('src'))!.split('&');
     await page.goto(pictureLink);
     await untilLoaded(page.locator('.linked-file > img'));
     expect(page.url()).toBe(pictureLink.replace('/files/', '/#/files/'));
@@ -136,6 +134,40 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
     await page.getByRole('link', { name: 'All conversations' }).click();
     await page.locator('nav').waitFor();
     await page.context().close();
+  });
+
+  it('shows a forwarded picture to its recipient, who can forward it again and follow its link', async () => {
+    const [bob, cleo] = [await Person.open(cluster, 'n2', 'bob', browser), await Person.open(cluster, 'n3', 'cleo', browser)];
+    for (const [at, person] of [bob, cleo].entries()) {
+      await person.page.goto(siteOf(`n${at + 2}`));
+      await person.createAccount(PASSWORD);
+    }
+    const forward = async ({ page }: Person, to: string): Promise<void> => {
+      const message = page.locator('li.message', { has: page.locator('.picture') }).last();
+      await message.hover();
+      await message.getByRole('button', { name: 'More' }).first().click();
+      await page.getByRole('button', { name: 'Forward' }).click();
+      await page.keyboard.type(to);
+      await page.locator('dialog').getByText(to, { exact: true }).first().waitFor();
+      await page.keyboard.press('Enter');
+    };
+
+    await forward(ann, 'bob');
+    await bob.openConversation('ann');
+    await untilLoaded(bob.page.locator('.picture img'));
+    await forward(bob, 'cleo');
+    await cleo.openConversation('bob');
+    await untilLoaded(cleo.page.locator('.picture img'));
+    await cleo.page.getByText('ship on Friday').waitFor();
+
+    const [link = ''] = (await cleo.page.locator('.picture img').getAttribute('src'))!.split('&');
+    await cleo.page.goto(link);
+    await untilLoaded(cleo.page.locator('.linked-file > img'));
+    await cleo.page.goto(link.split('?')[0]!);
+    await cleo.page.getByText('a message that you cannot read').waitFor();
+
+    for (const { page } of [bob, cleo]) await page.context().close();
+    await ann.openConversation('ann');
   });
 
   it('shows, seeks and downloads them after the page has moved to a node on another host', async () => {

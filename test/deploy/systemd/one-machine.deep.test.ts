@@ -24,7 +24,6 @@ const SECTIONS = {
   install: '1. Install Conclave',
   create: '2. Create the cluster',
   accounts: '4. Create the first account',
-  fileLogins: '8. Make files require a login',
   check: 'Checking the node',
   restart: 'Restarting and upgrading',
   grow: 'Growing to three machines',
@@ -158,14 +157,6 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
       const signUp = await m1.attempt(`echo '1|eve|a long password' | conclave chat`);
       expect(signUp).toEqual({ code: 1, output: expect.stringContaining('invitation') });
       expect(await m1.run('conclave users show ann')).toContain('role=administrator');
-    });
-
-    it('makes files require a login', async () => {
-      await type(commandsOf(SECTIONS.fileLogins));
-      expect(await m1.run('conclave settings')).toMatch(/fileAccess\W+login/);
-
-      // The clients of the following tests have no passwords.
-      await m1.run('conclave settings fileAccess= openAccounts=');
     });
 
     it('doctor warns about the backups until they are copied, and then has nothing to do', async () => {

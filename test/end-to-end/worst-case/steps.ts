@@ -5,8 +5,10 @@
  * A step's lines are requests of the pipe protocol. 99999999 is a message ID above all existing ones.
  */
 
+import { readFileKey } from '../../../src/chat/text/file-signature.ts';
 import { randomBytes } from 'node:crypto';
 import { MAX_IN_SECTIONS } from '../../../src/chat/commands/notifications/section.ts';
+import { signerWith } from '../../support/file-signer.ts';
 import { until } from '../../support/until.ts';
 import type { IrcFlooder, PipeFlooder } from './flooder.ts';
 import type { ExternalServers } from './external-service-steps.ts';
@@ -424,8 +426,9 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
     'GET /files/:id/:name',
     request(async (attempt) => {
       const id = await upload(attempt, 'y'.repeat(5e6));
-      await attempt.device.send([`file|#big|${id}|`]);
-      return attempt.http('GET', `/files/${id}/a.txt`);
+      const lines = await attempt.device.lines(`file|#big|${id}|`, 'file-key');
+      const key = readFileKey(lines.flatMap((line) => /\|\+\|(\d+\.\w+\|\w+)$/.exec(line)?.[1] ?? []))!;
+      return attempt.http('GET', signerWith(key)(`/files/${id}/a.txt`));
     }),
   ],
   [

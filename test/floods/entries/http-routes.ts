@@ -141,7 +141,7 @@ export const UPLOADS: Group = {
 };
 
 const LINK_ENTRIES = [
-  httpEntry('GET /files/:id/:name', ({ secret }) => ({ path: `/files/${secret}/a.txt` }), {
+  httpEntry('GET /files/:id/:name', ({ secret }) => ({ path: `/files/${secret}` }), {
     needs: 'file address',
   }),
   httpEntry('GET /replay', ({ secret }) => ({ path: `/replay?token=${secret}` }), { needs: 'replay token' }),

@@ -28,7 +28,6 @@ export async function storeVersion10(cluster: ScenarioCluster): Promise<void> {
 
 /** Call it after the snapshots, because the tests of upgrades download files without a login. */
 export async function stopRequiringFileLogins(cluster: ScenarioCluster): Promise<void> {
-  await cluster.operate('/settings', { fileAccess: 'link' });
 }
 
 async function logInDevice(cluster: ScenarioCluster, name: string): Promise<void> {

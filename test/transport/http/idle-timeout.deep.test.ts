@@ -186,7 +186,7 @@ describe('HTTP idle timeout', () => {
     const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 14, checksum: 'b' };
     writeFileSync(join(folder, file.id), bytes);
     const store = { path: folder, find: () => sleep(12_000, folder) } as unknown as FileStore;
-    const views = { find: () => file, isInAbandonedRoom: () => false } as unknown as FileViews;
+    const views = { find: () => file, isProfilePicture: () => true } as unknown as FileViews;
     vi.spyOn(AdminGuard.prototype, 'allows').mockReturnValue(true);
     const server = await startHttpServer({
       ...partitionedNode,

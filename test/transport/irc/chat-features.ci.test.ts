@@ -197,9 +197,9 @@ test("a temporary account's QUIT is shown once, not once per shared room", async
   expect(ann.lines.filter((line) => /bob8\S+ (PART|QUIT)/.test(line))).toHaveLength(1);
 });
 
-test('a link to a missing file is shown as its name and size', async () => {
+test('a link to a deleted file is shown as its name and size', async () => {
   const [ann, bob] = (await joinTwo('#files', ['ann10', 'bob10'])) as [IrcClient, IrcClient];
-  ann.send(`PRIVMSG #files :look /files/${'0123456789abcdef'.repeat(2)}/photo.jpg?bytes=81234`);
+  ann.send(`PRIVMSG #files :look /files/${'0123456789abcdef'.repeat(2)}/photo.jpg?bytes=81234&gone=yes`);
   await bob.until(/ PRIVMSG #files :look photo.jpg \(81 kB\) is gone$/);
 });
 
