@@ -114,6 +114,7 @@ describe.runIf(NEXT > FLOOR)('the automatic switch to the rules of a new release
 
     expect(await daysLeft()).toEqual([7, 7, 7]);
     expect((await untilVerdict('held')).warnings.join()).toContain('the switch is on hold');
+    await conclave(cluster, 'backup', 'held.backup');
   });
 
   it('leaves a day after the hold', async () => {
@@ -147,10 +148,14 @@ describe.runIf(NEXT > FLOOR)('the automatic switch to the rules of a new release
     expect(readFileSync(join(cluster.dataDir('n1'), 'files', uploadId))).toEqual(UPLOAD);
   });
 
-  it('gives the restored chat a week of its own', async () => {
+  it('gives a restored chat a week of its own, and the hold of its backup', async () => {
+    for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true, force: true });
+    await conclave(cluster, 'restore', 'held.backup');
     for (const id of cluster.ids) cluster.start(id, newProgram);
     await cluster.untilReady();
+    await untilVerdict('held');
 
+    await conclave(cluster, 'upgrade', '--resume');
     expect((await untilVerdict('waiting')).hints.join()).toContain('(in 7 days)');
   });
 });

@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../src/base/units.ts';
 import { stepsBeforeUpgrade } from '../../../src/cli/admin/change-cluster.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
+import { examine } from '../../../src/cli/diagnose/doctor.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import type { SwitchStatus } from '../../../src/status/rules-switch.ts';
 import { memberOf } from '../admin/member-fixtures.ts';
@@ -123,5 +124,19 @@ describe('status hints for a rolling upgrade', () => {
     expect(
       stepsBeforeUpgrade([up('n1', supporting(13)), up('n2', supporting(13)), keyRejected('n3')]),
     ).toEqual(["n3: 127.0.0.1:8003 rejected this command's key"]);
+  });
+});
+
+describe('conclave doctor before the switch', () => {
+  it.each([
+    ['known', false],
+    ['toDo', true],
+  ] as const)('lists it under %s if the hold is %s', (section, isHeld) => {
+    const rulesSwitch = { ...READY, waitMs: DAY_MS, isHeld };
+    const answers = members.map(({ id }) => up(id, { members, rulesSwitch }));
+    const findings = examine({ answers, members, config: null, settings: [], nowMs: 0 });
+
+    const sections = Object.entries(findings).filter(([, lines]) => lines.join().includes('version 13'));
+    expect(sections.map(([name]) => name)).toEqual([section]);
   });
 });
