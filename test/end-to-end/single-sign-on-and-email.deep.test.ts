@@ -61,7 +61,7 @@ test('a single sign-on finishes on another node if the node that started it dies
   );
   // The output lists one redirect URL for each of the three nodes.
   expect(output).toMatch(
-    /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\nAdmitted: EVERYONE .*\nThe signature check of ID tokens is on .*\n$/,
+    /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\nAdmitted: everyone .*\nThe signature check of ID tokens is on .*\n$/,
   );
   expect(await cli('audit')).not.toContain(CLIENT.secret);
 

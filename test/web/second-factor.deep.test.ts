@@ -58,9 +58,9 @@ beforeAll(async () => {
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
   writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
   await cli(
-    `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --only everyone --name Acme`,
+    `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --only everyone --name Acme`,
   );
-  await cli(`people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
+  await cli(`email setup ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
 });
 beforeEach(async () => {
   count += 1;

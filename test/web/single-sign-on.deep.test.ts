@@ -342,7 +342,7 @@ describe('single sign-on and password reset in the browser', () => {
     let users = 0;
     beforeAll(async () => {
       const lea = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
-      await lea.createAccount('lea');
+      await lea.createAccount('lea', 'plum-harbour-7');
       await lea.welcome();
       await lea.createRoom('#shed');
       ids.message = (await lea.send('#general', 'The linked text')).id;

@@ -251,6 +251,9 @@ export class ReferenceChat {
           arrive(state, connection, (it) => it.ordinal <= body.upTo && (!isClient || it.by === 'collect'));
         }
         return { kind: 'noted' };
+      // It has no number. The model takes the refusals that it prevents from the real machine too.
+      case 'verified':
+        return this.#machineResult;
       case 'hello':
       case 'hello-device':
         return hello(this.state, node, number, body);
