@@ -67,7 +67,7 @@ export const SIGN_UP_MODES = ['open', 'invited'] as const;
 export const SignUpSchema = withScope('new-cluster', z.enum(SIGN_UP_MODES, oneOf(SIGN_UP_MODES)))
   .optional()
   .describe(
-    'Who can create an account from the first start on. open: anyone. invited: people with an invitation. Without this key, the variable CONCLAVE_SIGN_UP decides, and otherwise a cluster with a secret needs invitations. Applies once; after that, use conclave users registration.',
+    'Who can create an account from the first start on. open: anyone. invited: people with an invitation. Without this key, the variable CONCLAVE_SIGN_UP decides, and otherwise a cluster with a secret needs invitations. Applies only to new clusters, and when a cluster is first switched to invitations; after that, use conclave users registration.',
   );
 
 const hashError = 'must be the 32 hexadecimal digits that conclave init wrote';

@@ -171,9 +171,9 @@ const conversationLimits = {
   whenFull: withScope(
     'new-cluster',
     whenFullSchema(
-      'Whether a full chat refuses new messages and files, or deletes the oldest. Applies only to new clusters; change it later with conclave limits.',
+      'Whether a full chat refuses new messages and files, or deletes the oldest. The default is refuse. Applies only to new clusters; change it later with conclave limits.',
     ),
-  ).default('refuse'),
+  ).optional(),
 };
 
 /** Limits of one node. */

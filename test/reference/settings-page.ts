@@ -76,6 +76,7 @@ const CHAT_LIMITS = jsonSchema(LimitsBody).properties ?? {};
 /** The limits whose default is no single value. */
 const DEFAULT_NOTES: Readonly<Record<string, string>> = {
   memoryMB: 'default: set by `limits.stateHeapPercent`',
+  whenFull: 'default: `refuse`',
 };
 
 function chatLimits(): readonly string[] {

@@ -208,8 +208,8 @@ export function limitsCommandHint(
     return isEditedSinceStart || (!isDefault && inFile > current);
   });
 
-  // A default does not show whether the file has the key, so only an edit since the start counts.
-  const isModeEdited = limits.whenFull !== atStart.whenFull;
+  // Older files spell out `whenFull`, so only an edit since the start counts.
+  const isModeEdited = limits.whenFull !== undefined && limits.whenFull !== atStart.whenFull;
   if (isModeEdited && inForce.whenFull && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
   if (keys.length === 0) return null;
 
