@@ -9,12 +9,15 @@ export function guestWarnings(
 ): readonly string[] {
   if (guests === undefined) return [];
 
+  // With any other value, only a trial lets anybody use an account without a password.
+  const areAccountsOpen = shared['openAccounts'] === 'everywhere';
+
   const warnings: string[] = [];
-  if (shared['openAccounts'] !== 'nowhere')
+  if (areAccountsOpen)
     warnings.push(
       'openAccounts allows new accounts without a password, and a guest could log in to one. To require a password: npx --no conclave settings openAccounts=nowhere',
     );
-  if (withoutPassword.length > 0)
+  if (areAccountsOpen && withoutPassword.length > 0)
     warnings.push(
       `A guest can log in to an account that has no password, such as ${withoutPassword.join(', ')}. To give it one: npx --no conclave users reset-password NAME`,
     );

@@ -151,8 +151,9 @@ it('no route shows a name, or changes a role, without an operator key', async ()
 });
 
 it('doctor names the settings that weaken the limits, until they are changed', async () => {
+  await conclave(cluster, 'settings', 'openAccounts=everywhere');
   expect(await conclave.report(cluster, 'doctor')).toContain('a guest could log in to one');
-  await conclave(cluster, 'settings', 'openAccounts=nowhere');
+  await conclave(cluster, 'settings', 'openAccounts=loopback');
   expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
 });
 

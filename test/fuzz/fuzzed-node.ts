@@ -37,6 +37,7 @@ const LONG_TIMEOUT_MS = 600_000;
 
 /** All requests come from one address. With the default limits, most would be refused before their rules. */
 const SETTINGS = {
+  openAccounts: 'everywhere',
   invitationsPerUser: 5,
   'strangers.wrongPasswords': 1_000_000,
   'strangers.accountsPerHour': 1_000_000,
@@ -217,7 +218,6 @@ export class FuzzedNode {
     const config = {
       nodes: [{ id: 'n1', ...addresses }],
       secretFile: SECRET_FILE_NAME,
-      openAccounts: 'everywhere',
       signUp: 'open',
       timings: { commandTimeoutMs: LONG_TIMEOUT_MS, unframedAfterMs: 0 },
     };

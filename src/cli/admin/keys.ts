@@ -194,7 +194,7 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
   addSecretFileToConfig(config.file);
 
   return succeed(
-    `Created ${file} and added it to ${config.file}. The running nodes do not use it yet. Next:`,
+    `Created ${file} and added it to ${config.file}. Nodes with that file now require passwords, and use the secret after a restart. Next:`,
     '',
     ...formatSteps([
       [

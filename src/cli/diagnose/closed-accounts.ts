@@ -13,14 +13,17 @@ interface Accounts {
 /** Pure. */
 export function closedAccounts(
   { settings, withoutPassword = [] }: Accounts,
-  up: readonly Pick<NodeStatus, 'keys'>[],
+  up: readonly Pick<NodeStatus, 'keys' | 'waitingSettings'>[],
 ): readonly string[] {
-  const isTrial = up.every(({ keys }) => keys === null);
+  // A node closes these accounts as soon as its file names a secret.
+  const isTrial = up.every(
+    ({ keys, waitingSettings }) => keys === null && !waitingSettings.some(({ key }) => key === 'secretFile'),
+  );
   const areOpen = settings.map(sharedSettings).find(Boolean)?.['openAccounts'] === 'everywhere';
   if (isTrial || areOpen || withoutPassword.length === 0) return [];
 
   return [
     `Accounts without a password cannot log in, such as ${joinWithAnd(withoutPassword)}. ` +
-      'Give each one a password, or delete it: npx --no conclave users reset-password NAME',
+      'Delete them, or give each one a password: npx --no conclave users reset-password NAME',
   ];
 }

@@ -27,6 +27,8 @@ const REQUIRE = "import{createRequire as _require}from'node:module';const requir
 
 /** The path and the size of the only script of the web pages. */
 export const SCRIPT = { path: '/assets/page.js', bytes: 200_000 };
+/** A node with a secret checks new passwords against this file of the site. */
+const COMMON_PASSWORDS = '/assets/common-passwords-0.json';
 
 /** Builds the program in an empty folder, and returns the file to run. */
 export async function buildNode(folder: string): Promise<string> {
@@ -49,10 +51,11 @@ export async function buildNode(folder: string): Promise<string> {
   });
 
   // The routes of the pages serve whatever the build has left, so a small site stands in for the real one.
-  const site = { pages: { '/': '<!-- facts -->' }, files: [SCRIPT.path] };
+  const site = { pages: { '/': '<!-- facts -->' }, files: [SCRIPT.path, COMMON_PASSWORDS] };
   mkdirSync(join(folder, 'dist/web/assets'), { recursive: true });
   writeFileSync(join(folder, 'dist/web/site.json'), JSON.stringify(site));
   writeFileSync(join(folder, 'dist/web', SCRIPT.path), ';'.repeat(SCRIPT.bytes));
+  writeFileSync(join(folder, 'dist/web', COMMON_PASSWORDS), JSON.stringify(['password']));
   writeFileSync(join(folder, 'package.json'), readFileSync(join(PROJECT, 'package.json')));
   return outfile;
 }
