@@ -21,3 +21,6 @@ export const NO_OPEN_ACCOUNTS = 'no accounts without a password';
 export const YOU_ADDED = 'you added';
 /** Precedes the stored read mark in the reply to `read`. */
 export const UP_TO_MESSAGE = 'up to message';
+
+/** In the reply to an administrator's ban, before the number of each invitation that ends with it. */
+export const REVOKED_INVITATION = 'revoked invitation';

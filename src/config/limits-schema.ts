@@ -120,8 +120,8 @@ const stateLimits = {
     min: 1,
     max: 1_000,
     description:
-      'Maximum number of clients (sessions opened with hello) per account. The least recently used one is evicted: those without a login first, then disconnected ones. Applies only to new clusters.',
-  }).default(8),
+      'Maximum number of clients (sessions opened with hello) per account. The least recently used one is evicted: those without a login first, then disconnected ones. Applies only to new clusters. Version 13 of the rules raises a limit of 8, the former default, to 64.',
+  }).default(64),
   clientsWithoutAccount: wholeNumber({
     scope: 'new-cluster',
     min: 1,

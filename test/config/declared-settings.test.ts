@@ -146,4 +146,11 @@ describe('the order of settings', () => {
     const namesIn = (warning: string | null) => warning?.match(/limits\.\w+/g);
     expect(namesIn(ignoredLimitsWarning(edited, inForce))).toEqual(['limits.clientsPerAccount']);
   });
+
+  it('has no warning if the file and the cluster each have a default of clientsPerAccount', () => {
+    const formerFile = configWith({ limits: { clientsPerAccount: 8 } });
+    expect(inForce.clientsPerAccount).toBe(64);
+    expect(ignoredLimitsWarning(formerFile, inForce)).toBeNull();
+    expect(ignoredLimitsWarning(atStart, { ...inForce, clientsPerAccount: 8 })).toBeNull();
+  });
 });

@@ -184,7 +184,7 @@ it('make-guest prints the rooms that remain, with their other guests and new own
   const reply = await conclave(cluster, 'users', 'make-guest', 'eve');
   expect(reply).toContain('webhooks create own build');
   expect(reply).toContain('  #acme, with 1 other guest\n  #own\n#own has no owner now.');
-  expect(reply).toContain('This user can sign up as a member with invitation 3.');
+  expect(reply).toContain('Revoked invitation 3, whose code this user has.');
   expect(await conclave(cluster, 'users', 'make-member', 'eve')).toContain('eve is a member');
 });
 

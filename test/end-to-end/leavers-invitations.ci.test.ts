@@ -1,4 +1,4 @@
-/* Every way to remove a user names the invitations with which that user could sign up again. */
+/* On a real node, every way to remove a user revokes the invitation with which that user signed up. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
@@ -6,6 +6,7 @@ import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
 
 const PASSWORD = 'correct horse battery';
 
@@ -19,13 +20,14 @@ async function askAs(name: string, line: string): Promise<string> {
 }
 
 /** Signs a user up with a new invitation that has uses left. */
-async function invitedUser(
-  to = '',
-  guest?: string,
-): Promise<{ readonly name: string; readonly number: number }> {
+async function invitedUser(): Promise<{
+  readonly name: string;
+  readonly number: number;
+  readonly secret: string;
+}> {
   const reply = await sendAdminRequest(
     formatAddress(cluster.node('n1').http),
-    { method: 'POST', path: '/invitations', body: { uses: 20, to, guest } },
+    { method: 'POST', path: '/invitations', body: { uses: 20 } },
     operatorCredentials({ config: cluster.config.file }),
   );
   const { count: number, secret } = Object(reply);
@@ -33,12 +35,14 @@ async function invitedUser(
   expect(await (await cluster.connect('n1')).ask(`register|${secret}|${name}|${PASSWORD}`)).toContain(
     'Success',
   );
-  return { name, number };
+  return { name, number, secret };
 }
 
-/** The numbers of the invitations that an output warns of. */
-const warnedOf = (output: string): readonly number[] =>
-  [...output.matchAll(/sign up again with invitation (\d+)/g)].map(([, number]) => Number(number));
+/** Whether the code still creates an account. The name is taken, so this creates none. */
+async function isValid(secret: string): Promise<boolean> {
+  const reply = await (await cluster.connect('n1')).ask(`register|${secret}|ann|${PASSWORD}`);
+  return reply.includes('already exists');
+}
 
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
@@ -47,68 +51,40 @@ beforeAll(async () => {
 }, 180_000);
 afterAll(() => cluster?.remove());
 
-describe('doctor', () => {
-  it('names the open invitations of banned and deleted users, and no other', async () => {
-    const [banned, deleted, left, revoked] = [
-      await invitedUser(),
-      await invitedUser(),
-      await invitedUser(),
-      await invitedUser(),
-    ];
-    await invitedUser();
-    await askAs('ann', `admin|ban|${banned.name}|`);
-    await conclave(cluster, ...`users delete ${deleted.name}`.split(' '));
-    await askAs(left.name, `5|${left.name}123`);
-    await askAs('ann', `admin|ban|${revoked.name}|`);
-    await askAs('ann', `admin|revoke|${revoked.number}`);
-    // A namesake does not hide the leaver.
-    await conclave(cluster, ...`users create ${deleted.name}`.split(' '));
+describe('the invitation that a user signed up with', () => {
+  it.each(['users ban NAME', 'users delete NAME', 'users delete NAME --with-messages', 'admin|ban|NAME|'])(
+    'is revoked by %s, whose reply says so once',
+    async (command) => {
+      const { name, number, secret } = await invitedUser();
+      expect(await isValid(secret)).toBe(true);
 
-    expect(warnedOf(await conclave.report(cluster, 'doctor'))).toEqual([
-      banned.number,
-      deleted.number,
-      left.number,
-    ]);
-  });
+      const line = command.replace('NAME', name);
+      const reply = await (line.startsWith('admin')
+        ? askAs('ann', line)
+        : conclave(cluster, ...line.split(' ')));
+      expect(reply.toLowerCase().match(/\w+ invitation \d+/g)).toEqual([`revoked invitation ${number}`]);
+      expect(await isValid(secret)).toBe(false);
+    },
+  );
 
-  it("names a guest's open invitation once that guest is removed or banned from its room", async () => {
-    await conclave(cluster, 'users', 'registration', 'invited');
-    await askAs('ann', 'create|#acme');
-    const invitedGuest = () => invitedUser('', '#acme');
-    const [removed, banned, left] = [await invitedGuest(), await invitedGuest(), await invitedGuest()];
-    await askAs('ann', `remove|#acme|${removed.name}`);
-    await askAs('ann', `rank|#acme|${banned.name}|banned`);
-    await askAs(left.name, 'leave|#acme');
-
-    const lines = (await conclave.report(cluster, 'doctor')).split('\n');
-    const aboutGuests = lines.filter((it) => it.includes('guest of #acme')).join('\n');
-    expect(warnedOf(aboutGuests)).toEqual([removed.number, banned.number]);
-  });
-});
-
-describe.each([
-  ['users ban NAME', 'Revoked invitation'],
-  ['users delete NAME', 'sign up again with invitation'],
-  ['users delete NAME --dry-run', 'sign up again with invitation'],
-  ['users delete NAME --with-messages', 'Revoked invitation'],
-  ['users delete NAME --with-messages --dry-run', 'Would revoke invitation'],
-  ['admin|ban|NAME|', null],
-])('%s', (command, ofAddressed) => {
-  const remove = (name: string): Promise<string> => {
-    const line = command.replace('NAME', name);
-    return line.startsWith('admin') ? askAs('ann', line) : conclave(cluster, ...line.split(' '));
-  };
-
-  it('warns once of the shared invitation that the user signed up with', async () => {
-    const { name, number } = await invitedUser();
-    expect(warnedOf(await remove(name))).toEqual([number]);
-  });
-
-  it('warns of an invitation for addresses only if it stays valid', async () => {
-    const { name, number } = await invitedUser('lee@example.com,kim@example.com');
-    const mentions = (await remove(name)).split('\n').filter((line) => line.includes('invitation'));
-    expect(mentions).toEqual(
-      ofAddressed === null ? [] : [expect.stringContaining(`${ofAddressed} ${number}`)],
+  it('is only named by a dry run', async () => {
+    const { name, number, secret } = await invitedUser();
+    expect(await conclave(cluster, 'users', 'delete', name, '--dry-run')).toContain(
+      `Would revoke invitation ${number}`,
     );
+    expect(await isValid(secret)).toBe(true);
+  });
+
+  it('is revoked after the user has deleted the account', async () => {
+    const { name, number, secret } = await invitedUser();
+    const listed = () => conclave(cluster, 'invitations', 'list');
+    expect(await listed()).toMatch(new RegExp(`^ *${number}\\b`, 'm'));
+
+    await askAs(name, `5|${name}123`);
+    await until(
+      'the invitation is revoked',
+      async () => !new RegExp(`^ *${number}\\b`, 'm').test(await listed()),
+    );
+    expect(await isValid(secret)).toBe(false);
   });
 });

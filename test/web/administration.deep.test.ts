@@ -478,17 +478,15 @@ describe('Administration (needs Chromium)', () => {
     await screen.getByText('zz1998 can sign in again.').waitFor();
   });
 
-  it('offers to revoke the invitation with which a deactivated person can sign up again', async () => {
-    const { secret, count } = Object(await operator('POST', '/invitations', { uses: 20 }));
+  it('reports that a deactivation has revoked the invitation with which the person signed up', async () => {
+    const { secret } = Object(await operator('POST', '/invitations', { uses: 20 }));
     await (await cluster.connect('n1')).ask(`register|${secret}|leaver|${PASSWORD}`);
 
     await openTab('People');
     await screen.getByLabel('Find people by name').fill('leaver');
     await deactivate('leaver');
-    await screen.getByText('leaver can sign up again with this invitation.').waitFor();
-    await expectAccessible(mia, 'the invitation');
+    await screen.getByText('Their invitation link is revoked').waitFor();
 
-    await revoke(`Invitation ${count}`);
     expect(await (await cluster.connect('n1')).ask(`register|${secret}|again|${PASSWORD}`)).not.toContain(
       'Success',
     );

@@ -25,7 +25,10 @@ let users = 0;
 const tabs: Person[] = [];
 
 beforeAll(async () => {
-  [browser, cluster] = await Promise.all([startChromium(), RealCluster.launch({ nodes: 1 })]);
+  [browser, cluster] = await Promise.all([
+    startChromium(),
+    RealCluster.launch({ nodes: 1, limits: { clientsPerAccount: 8 } }),
+  ]);
   await ask('1|host');
 });
 afterEach(async () => {

@@ -19,7 +19,7 @@ export interface Leaver {
 const NO_LINES: ReadonlySet<number> = new Set();
 
 /**
- * Whether a chat that refuses at its limits keeps the room that this last user leaves.
+ * Whether a chat that `keepsAbandonedRooms` keeps the room that this last user leaves.
  * @param removed see `mayHaveMessagesOfOthers`.
  */
 export function isWorthKeeping(

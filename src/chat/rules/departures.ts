@@ -11,7 +11,7 @@ import type { Account } from '../state/records.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { leaveChanges } from './rooms.ts';
 import { MAX_CHECKED_LINES } from './abandoned-rooms.ts';
-import { refusesWhenFull } from '../state/when-full.ts';
+import { keepsAbandonedRooms } from '../state/when-full.ts';
 
 type DeletedAccount = Pick<Account, 'index' | 'name'>;
 
@@ -53,7 +53,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
 
     roomCount += 1;
     membershipCount += room.memberships.size;
-    const lines = refusesWhenFull(state) ? conversations.lines.size(index) : 0;
+    const lines = keepsAbandonedRooms(state) ? conversations.lines.size(index) : 0;
     if (lines <= MAX_CHECKED_LINES) lineCount += lines;
 
     // A member leaves the room. An invitation or a ban is just dropped.

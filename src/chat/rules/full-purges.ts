@@ -9,9 +9,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isAbandoned, type Room } from '../state/conversation.ts';
 import type { Reaction } from '../state/message-metadata.ts';
 import type { LineHead } from '../state/messages/message-codec.ts';
-import type { Account } from '../state/records.ts';
+import { CLIENTS_PER_ACCOUNT, FORMER_CLIENTS_PER_ACCOUNT, type Account } from '../state/records.ts';
 import { accountOfShare } from '../state/shares.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { MAX_RESULTS_OF_VISITOR } from './client-space.ts';
 import { evictUnboundClients } from './logins.ts';
 
@@ -41,7 +42,8 @@ export function isImposedBy({ hooks }: ChatState, room: Readonly<Room>, account:
 }
 
 /** The default of `clientsPerAccount`. It bounds the work, because each client can have 1,024 results. */
-const MAX_PURGED_CLIENTS = 8;
+const maxPurgedClients = ({ rules }: ChatState): number =>
+  rules < VERSION_WITH.moreClients ? FORMER_CLIENTS_PER_ACCOUNT : CLIENTS_PER_ACCOUNT;
 
 /**
  * The changes that expire those of the account's clients that have many stored results. A deleted account's
@@ -55,7 +57,7 @@ export function purgeResults(state: ChatState, account: Readonly<Account> | unde
     .flatMap((key) => state.clients.get(key) ?? [])
     .filter(({ results }) => results.size > MAX_RESULTS_OF_VISITOR)
     .sort((a, b) => b.results.size - a.results.size || a.lastUse - b.lastUse)
-    .slice(0, MAX_PURGED_CLIENTS)
+    .slice(0, maxPurgedClients(state))
     .map(({ key }): Change => ({ kind: 'expireClient', client: key }));
   if (account === undefined || expiries.length === 0) return expiries;
 

@@ -29,6 +29,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import { isRefusal, refuse, type Decision } from './command.ts';
 import { refuseIfFull, refuseIfNoSpaceForAccount } from './limits.ts';
 import { NO_CONVERSATION, addMember, deleteHookChanges, doneInRoom, roomLine } from './rooms.ts';
+import { refuseReservedName } from './reserved-names.ts';
 
 /** The most webhooks in one room. */
 const MAX_HOOKS = 10;
@@ -97,7 +98,7 @@ function createHook(
   { name, key, isStrict }: HookRequest,
 ): Decision<'hook-made'> {
   const bot = { index: state.nextAccount, name: botOf(name) };
-  const refusal = refuseNewBot(state, room, bot.name);
+  const refusal = refuseNewBot(state, room, caller, bot.name);
   if (refusal !== null) return refusal;
   const claim = claimNewAccount(state, caller);
   if (isRefusal(claim)) return claim;
@@ -199,10 +200,16 @@ function addRoom(
 }
 
 /** The refusal if a bot with this name cannot be created in the room; null if it can. */
-function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
+function refuseNewBot(
+  state: ChatState,
+  room: Readonly<Room>,
+  caller: HookActor,
+  bot: string,
+): Decision<never> | null {
   if (isTaken(state, bot)) return refuse('bot-taken', bot);
 
-  return refuseIfNoSpaceForBot(state, room) ?? refuseIfNoSpaceForAccount(state);
+  const reserved = caller.index === CLUSTER_OPERATOR ? null : refuseReservedName(state, bot);
+  return reserved ?? refuseIfNoSpaceForBot(state, room) ?? refuseIfNoSpaceForAccount(state);
 }
 
 function refuseIfNoSpaceForBot(state: ChatState, room: Readonly<Room>): Decision<never> | null {

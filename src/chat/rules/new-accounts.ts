@@ -5,6 +5,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 // oxlint-disable-next-line no-restricted-imports -- the user has no account yet
 import { Person, findAccount, isTaken, nameKey, type Invitation } from '../state/people.ts';
+import { isReservedForAccount } from '../state/reserved-names.ts';
 import { changeNothing, type Decision, type CommandSource } from './command.ts';
 import { refuseIfNoSpaceForAccount } from './limits.ts';
 import { loginChanges } from './logins.ts';
@@ -64,8 +65,11 @@ const MAX_NAME_LENGTH = 32;
 
 /** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
 export function freeName(state: ChatState, preferred: string): string {
+  const isFree = (it: string): boolean =>
+    !isTaken(state, it) && !isReservedForAccount(state, it) && !isMentionAllName(it);
+
   let name = preferred;
-  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1) {
+  for (let number = 2; !isFree(name); number += 1) {
     const suffix = String(number);
     name = preferred.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
   }

@@ -43,11 +43,12 @@ import { hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { GROUPS_PER_ROOM } from './limits.ts';
 import { isWorthKeeping, type Leaver } from './abandoned-rooms.ts';
-import { refusesWhenFull } from '../state/when-full.ts';
+import { keepsAbandonedRooms } from '../state/when-full.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
 import { findKnown, guestCountIn, isConfined, isGuest } from '../state/guests.ts';
 import { roomEventText } from '../text/room-events.ts';
 import { refuseGuest } from './guests.ts';
+import { reserveRoomNames } from './reserved-names.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -136,9 +137,12 @@ export function leaveChanges(
 
   // The last user is leaving. If that abandons the room, it ends unless it is worth keeping.
   changes.push(...bots.map(removalOf));
-  if (refusesWhenFull(state) && !isWorthKeeping(state, room, member))
+  if (keepsAbandonedRooms(state) && !isWorthKeeping(state, room, member))
     changes.push({ kind: 'endAbandonedRoom', room: room.index });
-  return changes;
+
+  // The name of a group conversation has its index, so no other can get it.
+  if (room.groupAccounts !== null) return changes;
+  return [...changes, ...reserveRoomNames(state, [room.name, room.formerName], member.index)];
 }
 
 /** The changes that record that a user has left a room, was removed, or has declined an invitation to it. */

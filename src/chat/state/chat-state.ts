@@ -63,6 +63,7 @@ import { LeftRooms } from './left-rooms.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { NewWebhooks } from './new-webhooks.ts';
 import { PendingPosts } from './pending-posts.ts';
+import { ReservedNames } from './reserved-names.ts';
 import { Charge, chargeKey } from './space.ts';
 import { SpentUploads } from './spent-uploads.ts';
 import { Hook, HookRoom, Setting, Subscription, hookRoomKey } from './settings-and-hooks.ts';
@@ -183,6 +184,7 @@ export class ChatState {
   timersIdle = NEVER;
   readonly spentUploads = new SpentUploads(this.tables);
   readonly pendingPosts = new PendingPosts(this.tables);
+  readonly reservedNames = new ReservedNames(this.tables);
   /** What each user has taken of the last eighth of a limit. */
   readonly charges = this.tables.of(Charge, (it) => chargeKey(it));
   readonly chargesByCounter = this.charges.indexedBy((it) => it.counter);

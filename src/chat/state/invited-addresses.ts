@@ -83,22 +83,24 @@ export function inviteeFields({ rules }: ChatState, used: Invitation): Partial<P
 export const isBannedInvitee = ({ people }: ChatState, mail: string): boolean =>
   people.bannedInvitees.count(checksumOf(mail)) > 0;
 
-/** The invitations whose code was sent to this user, even if others share it. */
-export function invitationsSentTo({ rules, people }: ChatState, person: Person): readonly Invitation[] {
-  if (rules < VERSION_WITH.endedInvitations) return [];
+/** Whether the user has the invitation's code, because they signed up with it, or it was sent to them. */
+export function isKnownTo(invitation: Invitation, person: Person): boolean {
+  if (invitation.number === person.usedInvitation) return true;
 
   const confirmed = mailKey(person.mail);
-  const isTheirs = (address: string): boolean =>
-    address === confirmed || checksumOf(address) === person.invitedAs;
-  return people.invitations.ascending().filter((it) => {
-    const addresses = addressesOf(it);
-    // A code without recipients may be published, and one ban must not end it for everybody.
-    return it.number === person.usedInvitation ? addresses.length > 0 : addresses.some(isTheirs);
-  });
+  return addressesOf(invitation).some((it) => it === confirmed || checksumOf(it) === person.invitedAs);
 }
 
-export const revokeInvitationsFor = (state: ChatState, person: Person): readonly Change[] =>
-  invitationsSentTo(state, person).map(drop);
+/** The changes that revoke the invitations whose code this user has, even if others share it. */
+export function revokeInvitationsFor({ rules, people }: ChatState, person: Person): readonly Change[] {
+  if (rules < VERSION_WITH.endedInvitations) return [];
+
+  // Older rules spare a code without recipients.
+  const known = people.invitations.ascending().filter((it) => isKnownTo(it, person));
+  return known
+    .filter((it) => rules >= VERSION_WITH.leaversInvitations || addressesOf(it).length > 0)
+    .map(drop);
+}
 
 /** The changes that drop the expired and used-up invitations, so that their addresses are not kept. */
 export function dropStaleInvitations({ rules, people, atMs }: ChatState): readonly Change[] {

@@ -436,3 +436,8 @@ export const countersFact = factOf('counters', { fact: 13, bytes: 0 }, whole, wh
 
 /** The fact of the version of the rules that the cluster uses. */
 export const rulesFact = factOf('rules', { fact: 14, bytes: 0 }, whole);
+
+/** The default of `clientsPerAccount` in releases before version 13 of the rules. */
+export const FORMER_CLIENTS_PER_ACCOUNT = 8;
+/** The switch to version 13 raises the former default to this. Both are part of those rules. */
+export const CLIENTS_PER_ACCOUNT = 64;

@@ -74,6 +74,7 @@ export const needsTrimming = (state: ChatState): boolean => {
     isApplyingLowerLineLimit ||
     hasTooManyFiles(state) ||
     state.spentUploads.hasExpired(state.atMs) ||
+    state.reservedNames.hasExpired(state.atMs) ||
     trimmedTo < lastExpiredId(state) ||
     (trimmedTo < state.messages.length && exceededLimit(state) !== null)
   );
@@ -89,6 +90,7 @@ export function trim(state: ChatState): void {
   dropOldHours(state);
   state.spentUploads.expire(state.atMs);
   state.pendingPosts.expire(state.atMs);
+  state.reservedNames.expire(state.atMs);
 
   // Then remove more if history takes too much of a limit.
   const exceeded = exceededLimit(state);

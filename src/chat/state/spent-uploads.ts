@@ -7,20 +7,19 @@
  * once it is so old that the state may have dropped its file's ID. No wall clock takes part.
  */
 
-import { DAY_MS, MINUTE_MS } from '../../base/units.ts';
+import { DAY_MS } from '../../base/units.ts';
 import { account, digest, list, whole, withMemoryCost, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { record } from '../schema/record.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
+import { ExpiryIndex } from './containers/expiry-index.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 
 /** A ticket permits an upload for 12 hours, and the upload can be sent for 12 more. */
 export const SPENT_FOR_MS = DAY_MS;
 /** The most IDs that are kept for one account. Each new one rehashes them all. */
 export const MAX_SPENT = 100;
-/** The most records that one command removes. */
-const MAX_DROPS = 64;
 
 /** The IDs that an account has sent, oldest first, each with the cluster time of its command. */
 const SpentIds = record(
@@ -30,23 +29,17 @@ const SpentIds = record(
 );
 type SpentIds = ValueOf<typeof SpentIds>;
 
-/** The minute of cluster time from which no ticket of the record's files is valid. */
-const expiryMinute = ({ files }: SpentIds): number =>
-  Math.ceil(((files.at(-1)?.sentMs ?? 0) + SPENT_FOR_MS) / MINUTE_MS);
+/** The cluster time from which no ticket of the record's files is valid. */
+const expiryOf = ({ files }: SpentIds): number => (files.at(-1)?.sentMs ?? 0) + SPENT_FOR_MS;
 
 /** The `SpentIds` of all accounts. Without `forget`, a record outlives its account until it expires. */
 export class SpentUploads {
   readonly #table;
-  readonly #byExpiry;
-  /**
-   * Caches the earliest minute in `#byExpiry`, because every command needs it. `version` is the version of
-   * that index for which it was computed.
-   */
-  #next = { version: 0, minute: 0 };
+  readonly #expiry;
 
   constructor(tables: StoredTables) {
     this.#table = tables.of(SpentIds, (it) => it.account);
-    this.#byExpiry = this.#table.indexedBy(expiryMinute);
+    this.#expiry = new ExpiryIndex(this.#table, expiryOf);
   }
 
   has(sender: AccountIndex, id: string): boolean {
@@ -78,24 +71,12 @@ export class SpentUploads {
 
   /** Whether any record has expired. */
   hasExpired(atMs: number): boolean {
-    if (this.#table.size === 0) return false;
-
-    // The earliest minute can change in two ways. The index gains a minute, which raises its version, or the
-    // earliest minute loses its last record.
-    const { version } = this.#byExpiry;
-    const isStale = this.#next.version !== version || this.#byExpiry.count(this.#next.minute) === 0;
-    if (isStale) this.#next = { version, minute: Math.min(...this.#byExpiry.fields()) };
-
-    return this.#next.minute * MINUTE_MS <= atMs;
+    return this.#expiry.hasExpired(atMs);
   }
 
   /** Removes a bounded number of expired records. */
   expire(atMs: number): void {
-    if (!this.hasExpired(atMs)) return;
-
-    // `hasExpired` has brought `#next` up to date.
-    const expired = this.#byExpiry.of(this.#next.minute);
-    for (const it of expired.slice(0, MAX_DROPS)) this.#table.delete(it.account);
+    for (const it of this.#expiry.expired(atMs)) this.#table.delete(it.account);
   }
 
   #filesOf(sender: AccountIndex): SpentIds['files'] {

@@ -354,6 +354,11 @@ export const REFUSALS = {
     'denied',
     'single sign-on creates no accounts here yet: sign up with an invitation, or ask an operator to run conclave sso only',
   ],
+  /** It omits the date and the former owner, because the room may have been hidden. */
+  'name-used-recently': [
+    'taken',
+    'the name {subject} was used recently, and stays reserved for up to {limit} days: choose another',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -11,7 +11,7 @@ import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf, type Room } from '../state/conversation.ts';
 import { hooksOfRoom } from '../state/settings-and-hooks.ts';
-import { refusesWhenFull } from '../state/when-full.ts';
+import { keepsAbandonedRooms } from '../state/when-full.ts';
 import { totalOf, writtenBy, type AuthoredLines } from './authored-lines.ts';
 
 export interface PreviewQuery {
@@ -97,5 +97,5 @@ function outcomeOf(
   if (command !== 'delete') return 'stays';
 
   const leaver = { index: account, name: '', isDeleted: true } as const;
-  return refusesWhenFull(state) && isWorthKeeping(state, room, leaver, gone) ? 'abandoned' : 'deleted';
+  return keepsAbandonedRooms(state) && isWorthKeeping(state, room, leaver, gone) ? 'abandoned' : 'deleted';
 }

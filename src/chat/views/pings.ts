@@ -19,7 +19,7 @@ export interface Greeting {
 
 /**
  * An account is "crowded" once its connected clients leave less than this share of its limit free. With the
- * default limit of 8, that is from 7 clients on. The margin gives them time to record a ping before a login
+ * default limit of 64, that is from 49 clients on. The margin gives them time to record a ping before a login
  * has to evict one.
  */
 const SPARE_SHARE = 1 / 4;

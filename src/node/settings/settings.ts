@@ -8,7 +8,11 @@
 
 import { HOUR_MS, MIB } from '../../base/units.ts';
 import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/administration/limits.ts';
-import type { ChatLimits } from '../../chat/state/records.ts';
+import {
+  CLIENTS_PER_ACCOUNT,
+  FORMER_CLIENTS_PER_ACCOUNT,
+  type ChatLimits,
+} from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
 import type { WhenFull } from '../../chat/state/when-full.ts';
 import { isStrict, type ClusterConfig } from '../../config/cluster-config.ts';
@@ -231,8 +235,12 @@ export function ignoredLimitsWarning(
   const isChatLimit = (key: LimitKey): key is LimitKey & keyof ChatLimits => key in inForce;
   const fixedLimits = NEW_CLUSTER_LIMITS.filter(isChatLimit).filter((key) => !isChangeableChatLimit(key));
 
+  // A file and its cluster can each have either default of `clientsPerAccount`, although nobody changed it.
+  const hasDefaultClients = [limits, inForce].every(({ clientsPerAccount }) =>
+    [FORMER_CLIENTS_PER_ACCOUNT, CLIENTS_PER_ACCOUNT].includes(clientsPerAccount),
+  );
   const differences = fixedLimits
-    .filter((key) => limits[key] !== inForce[key])
+    .filter((key) => limits[key] !== inForce[key] && !(key === 'clientsPerAccount' && hasDefaultClients))
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
 

@@ -22,6 +22,7 @@ import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
 import { parseFields } from '../../client/rooms.ts';
+import { refusalIn } from '../../chat/text/refusals.ts';
 
 /** Matches the name of every existing account. New names have stricter rules (`NEW_NICK`). */
 const NICK = /^[A-Za-z0-9_.-]{1,32}$/;
@@ -296,6 +297,7 @@ export class Registration {
         : this.attach({ account: nick, device: '', password: '' });
     const reply = yield* login;
     if (reply.code === 'ok') return this.proceed();
+    if (refusalIn(reply.text)?.reason === 'name-used-recently') return refuse('433', errorText(reply));
     if (reply.code === 'taken') return refuse('433', IN_USE);
     if (reply.code === 'invalid') return refuse('432', errorText(reply));
     return session.close(errorText(reply));

@@ -367,7 +367,7 @@ export class PipeService implements LogListener<ChatResult> {
     switch (submission.kind) {
       case 'request':
         this.runner.applied(submission.connection, submission, result);
-        this.#scheduleAdvance(submission.connection);
+        this.scheduleAdvance(submission.connection);
         return;
       case 'logout': {
         const connection = this.#byNumber.get(submission.number);
@@ -382,7 +382,8 @@ export class PipeService implements LogListener<ChatResult> {
     }
   }
 
-  #scheduleAdvance(connection: Connection): void {
+  /** Writes the replies of the connection once the current batch of entries is applied. */
+  scheduleAdvance(connection: Connection): void {
     if (connection.waitsForReplies) return;
     connection.waitsForReplies = true;
     this.#withNewResults.push(connection);

@@ -106,6 +106,12 @@ export function applyOperatorCommand(
   const account = 'name' in command ? state.accountCalled(command.name) : undefined;
   if (account === undefined) return machineResult;
   const { index } = account;
+  if (command.kind === 'owner' && conversations.roomCalled(command.room) === undefined) {
+    if (state.reservedNames.holderOf(command.room) === null) return refused('no-room', command.room);
+    state.reservedNames.assign(command.room, index);
+    return machineResult;
+  }
+
   const refusal = changeRights(conversations, account, command, by);
   if (refusal !== null) return refusal;
   if (command.kind === 'ban') state.timers?.stopPosts(index, 'banned');

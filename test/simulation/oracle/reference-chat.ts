@@ -137,8 +137,9 @@ export class ReferenceChat {
       case 12: // Read marks of threads, and closed conversations. Neither affects delivery.
         conversations.hasVersion12 = true;
         return;
-      case 13: // Kept rooms, reserved names, and revoked invitations of users who were shut out.
+      case 13: // Kept rooms, reserved names and more clients. The real machine decides on invitations.
         conversations.hasVersion13 = true;
+        if (state.limits.clientsPerAccount === 8) state.limits = { ...state.limits, clientsPerAccount: 64 };
         return;
       default:
         throw new Error(`The reference model lacks version ${version}. Add it here and to versionOf.`);
@@ -320,7 +321,8 @@ export class ReferenceChat {
 
   /** The real machine's refusal, such as for a ban or closed registration; null if it did not refuse. */
   get #refusal(): ChatResult | null {
-    return this.#machineResult.kind === 'refused' ? this.#machineResult : null;
+    const result = this.#machineResult;
+    return result.kind === 'refused' && result.why !== 'name-used-recently' ? result : null;
   }
 
   #carryOut(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
@@ -462,7 +464,7 @@ export class ReferenceChat {
   #create(at: RefConnection, body: Of<'create' | 'register'>): ChatResult {
     const { state } = this;
     const { name, passwordHash } = body;
-    const refusal = state.creationRefusal(name);
+    const refusal = state.creationRefusal(name) ?? state.reservedNames.accountRefusal(name);
     if (refusal !== null) return refusal;
 
     const account = state.addAccount(name, passwordHash);

@@ -12,8 +12,7 @@ import type { ReferenceState } from './reference-state.ts';
 
 type Of<Kind> = Extract<CommandBody | OperatorCommand, { readonly kind: Kind }>;
 
-/** A purge expires at most this many clients, and only those with more than `MAX_KEPT_RESULTS`. */
-const MAX_PURGED_CLIENTS = 8;
+/** A purge expires only the clients with more results than this. */
 export const MAX_KEPT_RESULTS = 32;
 /** The results that a visitor with that many no longer stores, because their commands changed nothing. */
 export const FAILURES: ReadonlySet<ChatResult['kind']> = new Set([
@@ -113,7 +112,7 @@ export class ReferenceCleanup {
     const largest = [...state.clients.values()]
       .filter(({ boundTo, results }) => boundTo === account && results.size > MAX_KEPT_RESULTS)
       .sort((a, b) => b.results.size - a.results.size || a.lastUse - b.lastUse)
-      .slice(0, MAX_PURGED_CLIENTS);
+      .slice(0, this.#conversations.hasVersion13 ? 64 : 8);
 
     // An expired client counts as one without an account.
     if (account !== null && largest.length > 0)

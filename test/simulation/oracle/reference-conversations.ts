@@ -9,6 +9,7 @@ import type { WhenFull } from '../../../src/chat/state/when-full.ts';
 import { ReferenceHooks } from './reference-hooks.ts';
 import { markOpened } from './reference-opening.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
 
 /** One line of a conversation. `about` is the ID of the message that it replies to or changes, or 0. */
 export interface RefLine {
@@ -227,6 +228,18 @@ export class ReferenceConversations {
     return this.#state.messages.length + 1;
   }
 
+  /** The refusal if this user cannot give the name to a room, which is `own` unless it is new. */
+  nameRefusal(name: string, user: number, own?: RefRoom): ChatResult | null {
+    const found = this.roomCalled(name);
+    if (found === undefined) return this.#state.reservedNames.roomRefusal(name, user);
+    return found === own ? null : { kind: 'refused', why: 'room-taken', subject: name, limit: 0 };
+  }
+
+  /** Reserves a former name that a renaming has dropped. */
+  releaseName(name: string, user: number): void {
+    if (this.roomCalled(name) === undefined) this.#state.reservedNames.release(user, name);
+  }
+
   /** By its name, its previous name or its display name. */
   roomCalled(name: string): RefRoom | undefined {
     const isCalled = (it: string): boolean => folded(it) === folded(name);
@@ -374,7 +387,9 @@ export class ReferenceConversations {
   close(room: RefRoom, lastUser: number, lineCount: number, isDeleted: boolean): void {
     this.end(room);
     const ignored = this.hasVersion10 && isDeleted && room.entry === 'open' ? null : lastUser;
-    if (this.refuses && this.isWorthKeeping(room, ignored, lineCount)) room.status = 'abandoned';
+    const keepsRooms = this.refuses || this.hasVersion13;
+    if (keepsRooms && this.isWorthKeeping(room, ignored, lineCount)) room.status = 'abandoned';
+    if (room.of === null) this.#state.reservedNames.release(lastUser, room.name, room.formerName);
   }
 
   /** Whether the room has messages of others than this user, or is too long to tell. */

@@ -117,6 +117,9 @@ export class ReferenceHooks {
 
     const { key } = command;
     if (named === undefined) {
+      const reserved = actor.index === 0 ? null : this.#state.reservedNames.accountRefusal(botName);
+      if (reserved !== null) return reserved;
+
       const hook = {
         bot: this.#state.addAccount(botName, 'none'),
         rooms: [],

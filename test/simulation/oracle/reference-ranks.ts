@@ -9,7 +9,6 @@ import {
   endInvitation,
   enter,
   rankRefusal,
-  createRoom,
   hasSpaceForOutsider,
   inRoom,
   isBlockedBy,
@@ -66,7 +65,7 @@ export function executeRanks(
     case 'talk':
       return openGroupConversation(state, conversations, sender, body.names, machineResult);
     case 'welcome':
-      return welcome(state, conversations, sender, machineResult);
+      return welcome(conversations, sender, machineResult);
     default:
       return body satisfies never;
   }
@@ -89,20 +88,21 @@ function change(
     done(action, room.name, '', addRoomLine(conversations, room, sender, 'room', words));
 
   if (setting === 'name') {
-    const other = conversations.roomCalled(to);
-    if (other !== undefined && other !== room) return refused('room-taken', to);
-    const before = room.name;
+    const refusal = conversations.nameRefusal(to, sender.index, room);
+    if (refusal !== null) return refusal;
+    const { name: before, formerName } = room;
     if (before === to) return done('renamed', to, '', null);
     if (before.toLowerCase() !== to.toLowerCase()) room.formerName = before;
     room.earlierNames.set(before, next);
     room.name = to;
     room.displayName = '';
+    conversations.releaseName(formerName, sender.index);
     return announce('renamed', `renamed ${before} to ${to}`);
   }
 
   if (setting === 'display') {
-    const other = to === '' ? undefined : conversations.roomCalled(`#${to}`);
-    if (other !== undefined && other !== room) return refused('room-taken', `#${to}`);
+    const refusal = to === '' ? null : conversations.nameRefusal(`#${to}`, sender.index, room);
+    if (refusal !== null) return refusal;
     const words =
       to === '' ? 'removed the display name of the room' : `set the display name of the room to ${to}`;
     const line = room.displayName === to ? null : addRoomLine(conversations, room, sender, 'room', words);
@@ -277,17 +277,14 @@ function openGroupConversation(
 
 /** Joins a new user to the default rooms, which the real machine chooses. */
 function welcome(
-  state: ReferenceState,
   conversations: ReferenceConversations,
   sender: RefAccount,
   machineResult: ChatResult,
 ): ChatResult {
   if (machineResult.kind !== 'done' || machineResult.action !== 'welcomed') return machineResult;
   for (const name of machineResult.subject.split(', ')) {
-    const room = conversations.roomCalled(name);
-    if (room === undefined)
-      createRoom(state, conversations, sender, { kind: 'found', room: name, entry: 'open', shows: 'all' });
-    else enter(conversations, room, sender);
+    const settings = { name, entry: 'open', shows: 'all', owner: sender.index, of: null } as const;
+    enter(conversations, conversations.roomCalled(name) ?? newRoom(conversations, settings), sender);
   }
   noteReader(conversations, sender.index);
   return machineResult;

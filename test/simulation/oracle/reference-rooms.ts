@@ -290,11 +290,12 @@ export function createRoom(
   { room: wanted, entry, shows, displayName = '' }: Extract<CommandBody, { readonly kind: 'found' }>,
 ): ChatResult {
   const isShown = displayName !== '';
-  if (isShown && conversations.roomCalled(`#${displayName}`) !== undefined)
-    return refused('room-taken', `#${displayName}`);
-  const isNumbered = isShown && conversations.roomCalled(wanted) !== undefined;
+  const isNumbered = isShown && conversations.nameRefusal(wanted, sender.index) !== null;
   const name = isNumbered ? `${wanted}-${conversations.all.length + 1}` : wanted;
-  if (conversations.roomCalled(name) !== undefined) return refused('room-taken', name);
+  const refusal =
+    (isShown ? conversations.nameRefusal(`#${displayName}`, sender.index) : null) ??
+    conversations.nameRefusal(name, sender.index);
+  if (refusal !== null) return refusal;
   const limit = conversations.limits.rooms;
   if (conversations.rooms.filter((it) => it.of === null).length >= limit)
     return refused('too-many-rooms', name, limit);

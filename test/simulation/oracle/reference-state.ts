@@ -3,6 +3,7 @@ import type { ChatResult, Message } from '../../../src/chat/state/result.ts';
 import type { ReferenceQuotas } from './reference-accounts.ts';
 import type { ReferenceCleanup } from './reference-cleanup.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
+import { ReferenceNames } from './reference-names.ts';
 import type { ReferenceTimers } from './reference-timers.ts';
 
 /**
@@ -97,6 +98,7 @@ export class ReferenceState {
   readonly removed = new Set<number>();
   /** The clients that a purge has expired, because they had many stored results. */
   readonly purgedClients = new Set<string>();
+  readonly reservedNames = new ReferenceNames(this);
   readonly #logins = new Map<string, Set<number>>();
   /** Rooms, history and devices; null before version 2 of the rules. */
   conversations: ReferenceConversations | null = null;
@@ -173,6 +175,9 @@ export class ReferenceState {
   }
 
   removeAccount(index: number): void {
+    const name = this.accounts.get(index)?.name ?? '';
+    if (this.conversations?.hooks.has(index) === false) this.reservedNames.release(index, name);
+
     for (const client of this.clients.values()) if (client.boundTo === index) client.boundTo = null;
     this.accounts.delete(index);
     for (const timer of this.timers?.of(index) ?? []) timer.status = 'cancelled';

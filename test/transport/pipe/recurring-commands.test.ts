@@ -5,6 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
 import { RecurringCommands } from '../../../src/transport/pipe/recurring-commands.ts';
 
 const SECOND_MS = 1_000;
@@ -28,7 +29,12 @@ class FakeNode {
   readonly people = {
     provider: null as object | null,
     hasExpiredSsoLogins: false,
-    access: { loginDays: 0, hasOldLogins: (wallTimeMs: number) => wallTimeMs >= HOUR_MS },
+    rules: FLOOR,
+    access: {
+      invitationsUsedByLeavers: () => [],
+      loginDays: 0,
+      hasOldLogins: (wallTimeMs: number) => wallTimeMs >= HOUR_MS,
+    },
   };
   readonly scheduler: RecurringCommands;
   /** Reports the outcome of the latest submission. */

@@ -20,6 +20,7 @@ import { isTaken } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
+import { refuseSignUp } from '../../rules/reserved-names.ts';
 
 /** Creates an account, and logs the connection in to it. */
 function decideCreate(
@@ -33,8 +34,8 @@ function decideCreate(
   if (registration === 'closed') return refuse('registration-closed', '');
 
   if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
-  const full = refuseIfNoSpaceForAccount(state);
-  if (full !== null) return full;
+  const refusal = refuseIfNoSpaceForAccount(state) ?? refuseSignUp(state, name);
+  if (refusal !== null) return refusal;
 
   // The name `all` is reserved, because `@all` mentions everyone.
   if (isMentionAllName(name)) return changeNothing({ kind: 'name-taken', name });

@@ -32,6 +32,7 @@ import type { Invitation } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
+import { refuseSignUp } from '../../rules/reserved-names.ts';
 
 export interface Register extends NewAccount {
   /** The digest of the invitation's code. */
@@ -45,7 +46,7 @@ function decideRegister(state: ChatState, source: CommandSource, body: Register)
   if (invitation === undefined) return refuse('no-invitation', '');
 
   const { name } = body;
-  const refusal = refuseNewAccount(state, name);
+  const refusal = refuseNewAccount(state, name) ?? refuseSignUp(state, name);
   if (refusal !== null) return refusal;
   if (isMentionAllName(name)) return changeNothing({ kind: 'name-taken', name });
 

@@ -20,6 +20,7 @@ import type { UserGroupSummary } from '../../views/user-groups.ts';
 import { refuseAsAdministrator } from '../administration/administer.ts';
 import { BUILT_IN_NAME } from '../later/delivery.ts';
 import { refuseGuest } from '../../rules/guests.ts';
+import { refuseReservedName } from '../../rules/reserved-names.ts';
 
 const MAX_USER_GROUPS = 100;
 const MAX_MEMBERS = 50;
@@ -106,7 +107,7 @@ function refuseNewUserGroup(state: ChatState, name: string): Decision<never> | n
 
   if (state.userGroupsByName.size >= MAX_USER_GROUPS)
     return refuse('too-many-user-groups', '', MAX_USER_GROUPS);
-  return null;
+  return refuseReservedName(state, name);
 }
 
 /** Lists all user groups with their members. */

@@ -1,7 +1,7 @@
 /*
- * A chat that refuses at its limits keeps a room that has lost its last member. Such a room is "abandoned".
- * It is in no lookup index, so clients cannot find it, its name is free, and no limit of rooms counts it.
- * Its lines remain history, and it is removed with the last of them. Operators know it by its index.
+ * A chat keeps a room that has lost its last member. Such a room is "abandoned". It is in no lookup index, so
+ * clients cannot find it, another room may get its name, and no limit of rooms counts it. Its lines remain
+ * history, and it is removed with the last of them. Operators know it by its index.
  */
 
 import type { AccountIndex, ConversationIndex } from '../../ids.ts';

@@ -52,6 +52,8 @@ import { VERSION_WITH } from '../../version-table.ts';
 import { nodeId } from '../../../base/ordered-log.ts';
 import type { SignIn } from '../sign-ins.ts';
 import { isGuest, reportGuestCounts } from '../guests.ts';
+import { revokeKnownInvitations } from '../leavers-invitations.ts';
+import { reserveAccountName } from '../reserved-names.ts';
 
 /** Creates the account with the next index. */
 export function createAccount(
@@ -102,6 +104,10 @@ export function deleteAccount(
   if (state.rules >= VERSION_WITH.forgottenDetails) state.people.forgetNotesAbout(current);
   if (state.userGroupsByAccount.count(index) > 0) state.pendingChanges.userGroups();
   if (isGuest(state, index)) reportGuestCounts(state, index);
+
+  // Both steps read records that the account owns.
+  revokeKnownInvitations(state, index);
+  reserveAccountName(state, current);
 
   // The picture goes first, because only `setPicture` tells the nodes to delete its file.
   setPicture(state, { account: index, file: null });

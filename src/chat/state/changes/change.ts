@@ -97,6 +97,7 @@ import { endAbandonedRoom, restoreRoom } from './abandoned-rooms.ts';
 import { dropSecondFactor, setSecondFactor } from '../second-factors.ts';
 import { dropLaterItem, setLaterItem } from '../later.ts';
 import { setBuiltInAccount } from '../posting-bots.ts';
+import { reserveRoomName } from '../reserved-names.ts';
 
 /**
  * The functions that modify the state. A change is a call to one of them, written as data: `kind` is the
@@ -168,6 +169,7 @@ const CHANGES = {
   leaveUserGroup,
   endAbandonedRoom,
   restoreRoom,
+  reserveRoomName,
   openPair,
   setOwner,
   setTopic,

@@ -50,7 +50,8 @@ import { isText } from '../messages/message-codec.ts';
 import type { ConnectionRef } from '../records.ts';
 import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
-import { refusesWhenFull } from '../when-full.ts';
+import { keepsAbandonedRooms } from '../when-full.ts';
+import { revokeKnownInvitations } from '../leavers-invitations.ts';
 import { canTakePart } from '../posting-bots.ts';
 import { guestsWithEntryIn, isConfined, isGuest } from '../guests.ts';
 
@@ -408,6 +409,10 @@ export function setMembership(
   // The list of rooms has the number of guests, which no line reports.
   if (isMember !== wasMember && isGuest(state, account)) state.pendingChanges.roomSettings(index);
 
+  // A guest who is removed or banned must not return under another name.
+  if (membership?.kind === 'barred' || membership?.kind === 'banned')
+    revokeKnownInvitations(state, account, index);
+
   if (wasModerator) settleGuestInvitations(state, index, account);
   if (room.members === 0) closeRoom(state, index);
 }
@@ -515,6 +520,6 @@ function closeRoom(state: ChatState, index: ConversationIndex): void {
   }
   room.memberships.clear();
 
-  if (refusesWhenFull(state)) abandonRoom(state, index);
+  if (keepsAbandonedRooms(state)) abandonRoom(state, index);
   else endConversation(state, index);
 }

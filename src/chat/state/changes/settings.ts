@@ -6,7 +6,7 @@
 import { NO_MESSAGE } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { ConversationLimits } from '../conversation.ts';
-import type { ChatLimits } from '../records.ts';
+import { CLIENTS_PER_ACCOUNT, FORMER_CLIENTS_PER_ACCOUNT, type ChatLimits } from '../records.ts';
 import { SHARED, type Hook, type HookRoom, type Setting, type Subscription } from '../settings-and-hooks.ts';
 import { TEAM_NAME } from '../team-name.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -15,6 +15,7 @@ import { refusesWhenFull, type WhenFull } from '../when-full.ts';
 import { LOGIN_DAYS } from '../login-lifetime.ts';
 import { SECOND_FACTOR } from '../second-factors.ts';
 import { NEVER } from '../later.ts';
+import { invitationsUsedByLeavers } from '../leavers-invitations.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -27,6 +28,7 @@ export function setRules(
   change: { version: number; withConversations: boolean; withPeople: boolean; withMetadata: boolean },
 ): void {
   const { conversations, people } = state;
+  migrate(state, change.version);
   state.rules = change.version;
   // The new rules may have work for other timers.
   state.timersIdle = NEVER;
@@ -44,6 +46,21 @@ export function setRules(
 
   // Who is online is tracked only from now on, so every account must be checked once.
   for (const { index } of state.accounts.values()) state.presence.markDirty(index);
+}
+
+/** Changes the stored data for the features that begin with the switch to `version`. */
+function migrate(state: ChatState, version: number): void {
+  const begins = (featureVersion: number): boolean =>
+    state.rules < featureVersion && featureVersion <= version;
+
+  if (begins(VERSION_WITH.leaversInvitations))
+    for (const number of invitationsUsedByLeavers(state)) state.people.invitations.delete(number);
+
+  if (begins(VERSION_WITH.moreClients) && state.limits.clientsPerAccount === FORMER_CLIENTS_PER_ACCOUNT)
+    state.limits = { ...state.limits, clientsPerAccount: CLIENTS_PER_ACCOUNT };
+
+  // Until this switch, a node can go back to a release that reads the setting.
+  if (begins(VERSION_WITH.erasedSettings)) state.settings.delete(`${SHARED}fileAccess`);
 }
 
 export function setConversationLimits(state: ChatState, { limits }: { limits: ConversationLimits }): void {

@@ -32,7 +32,7 @@ interface Ownership<V> {
  * Immutable records of one kind, keyed by one of their fields. The table keeps the state's hash up to date,
  * and snapshots write and read it from its declaration. A new table needs no other code for either.
  */
-class StoredTable<K extends Key, V> {
+export class StoredTable<K extends Key, V> {
   readonly #type: RecordType<V, never>;
   readonly #keyOf: (record: V) => K;
   readonly #hash: StateHash;

@@ -49,10 +49,5 @@ export async function describeNewGuest(
       : `${owner} now owns ${name}.`;
   });
 
-  // `make-guest` keeps the invitation that the user signed up with if it has no recipients, because it may be
-  // a public link.
-  const usable = views.invitations.find((it) => it.number === person.usedInvitation && !it.guestRoom);
-  const secondAccount = `WARNING: This user can sign up as a member with invitation ${usable?.number}. To end it: npx --no conclave invitations delete ${usable?.number}`;
-
-  return [...remaining, ...owners, ...(usable === undefined ? [] : [secondAccount]), ASK_DOCTOR];
+  return [...remaining, ...owners, ASK_DOCTOR];
 }

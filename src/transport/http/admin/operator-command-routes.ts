@@ -16,6 +16,7 @@ import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';
 import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
+import { invitationsKnownTo, isStillValid, revocationsOf } from '../../leavers-invitations.ts';
 import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
 import { appKeyOf, hookKeyOf, invitationKeyOf } from '../../pipe/secret-hashes.ts';
 import { ADDRESS_LIST, ADDRESS_LIST_BODY_BYTES } from './address-list.ts';
@@ -89,6 +90,8 @@ class CommandCall {
   readonly #isDeparture: boolean;
   /** The rooms that a departing user owned before the command. */
   readonly #ownedRooms: ReturnType<PeopleViews['roomsOwnedBy']>;
+  /** The invitations with which a user who loses access could have signed up again. */
+  readonly #knownInvitations: readonly number[];
   #consequences = NO_CONSEQUENCES;
 
   constructor(
@@ -108,6 +111,11 @@ class CommandCall {
     // The rooms are read now, because a deletion passes them on to other owners.
     this.#isDeparture = declaration.kind === 'ban' || declaration.kind === 'delete';
     this.#ownedRooms = this.#isDeparture ? source.views().roomsOwnedBy(path.name ?? '') : [];
+
+    const { name = '' } = path;
+    const becomesGuest = declaration.kind === 'make-guest' && source.views().byName(name)?.isGuest === false;
+    this.#knownInvitations =
+      this.#isDeparture || becomesGuest ? invitationsKnownTo(name, source.views()) : [];
   }
 
   async buildCommand(body: unknown): Promise<OperatorCommand> {
@@ -142,13 +150,26 @@ class CommandCall {
       message,
     );
 
+    const invitationNotes = await this.#revokeKnownInvitations();
     const consequences = await this.#consequences(this.#source.views());
 
-    return done([message + emailReport, ...consequences].join('\n'), {
+    return done([message + emailReport, ...invitationNotes, ...consequences].join('\n'), {
       ...(secretKind !== undefined && { secret }),
       ...(returnsCount === true && { count }),
-      ...(this.#isDeparture && consequences.length > 0 && { invitationNotes: consequences }),
+      ...(invitationNotes.length > 0 && { invitationNotes }),
     });
+  }
+
+  /** Revokes the invitations that the rules have spared, and returns a line for each known invitation. */
+  async #revokeKnownInvitations(): Promise<readonly string[]> {
+    const revocations = revocationsOf(this.#knownInvitations, this.#source.views());
+    await Promise.all(revocations.map(({ operator, command }) => this.#requests.submit(operator, command)));
+
+    return this.#knownInvitations.map((number) =>
+      isStillValid(number, this.#source.views())
+        ? `Could not revoke invitation ${number}, whose code this user has. To try again: npx --no conclave invitations delete ${number}`
+        : `Revoked invitation ${number}, whose code this user has. If others still need one: npx --no conclave invitations create`,
+    );
   }
 
   /** What the replies of some commands say about the cluster, and about the account `subject`. */

@@ -29,7 +29,7 @@ export interface PeopleDone {
   /** A new password or code, which is shown only once. */
   readonly secret?: string;
   readonly count?: number;
-  /** After a ban or a deletion, the lines of `message` about invitations, if it has any. */
+  /** After a ban, a deletion or `make-guest`, the lines of `message` about invitations, if it has any. */
   readonly invitationNotes?: readonly string[];
 }
 

@@ -84,8 +84,7 @@ const unlinkedReport = async (views: PeopleViews): Promise<UnlinkedReport> => ({
 function addShortReads(app: FastifyInstance, source: PeopleSource): void {
   app.get('/registration', admits('operators'), () => waysIn(source.views()));
   app.get('/invitations', admits('operators'), () => {
-    const { invitations, access, guests } = source.views();
-    const usedByLeavers = access.invitationsUsedByLeavers();
+    const { invitations, guests } = source.views();
     return {
       invitations: invitations.map((it) => ({
         number: it.number,
@@ -93,7 +92,6 @@ function addShortReads(app: FastifyInstance, source: PeopleSource): void {
         note: it.note,
         email: emailStatusOf(it),
         guestRoom: guests.roomOf(it),
-        ...(usedByLeavers.has(it.number) && { usedByLeaver: true }),
       })),
     };
   });

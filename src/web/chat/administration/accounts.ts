@@ -16,8 +16,6 @@ export interface Account extends Person {
   readonly lacksAddress?: boolean;
   /** Whether email is on, and the account has an address and no single sign-on. */
   readonly canGetPasswordLink?: boolean;
-  /** The number of the invitation that created the account. Empty unless that has uses left. */
-  readonly invitation?: string;
 }
 
 export function readAccount(line: string): Account {
@@ -28,7 +26,6 @@ export function readAccount(line: string): Account {
     hasNeverSignedIn: field('login') === 'never',
     lacksAddress: field('address') === 'none',
     canGetPasswordLink: field('link') === 'yes',
-    invitation: field('invitation'),
   };
 }
 

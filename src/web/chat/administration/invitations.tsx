@@ -7,10 +7,9 @@ import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { isSsoRequiredOfAll, pageSetting } from '../session/page-parameters.ts';
-import type { Account } from './accounts.ts';
 import { InviteGuest } from './invite-guest.tsx';
 import { Invite } from './invite.tsx';
-import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
+import { List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
 /** The text for each state of an invitation's email. */
 const EMAIL_TEXTS = new Map<string, 'emailNotSent' | 'emailUnsure' | 'emailSent'>([
@@ -73,16 +72,4 @@ function entryOf(line: string, tab: TabProps): Entry {
 
   const row = { title, details, question: say('confirmRevokeInvitation'), action: `revoke|${number}` };
   return { text: [title, ...details].join(' '), row: <RevocableRow key={number} {...row} {...tab} /> };
-}
-
-/** The invitation with which a person who was just deactivated had signed up, if it is still open. */
-export function InvitationUsedBy({
-  account,
-  ...tab
-}: TabProps & { readonly account: Account }): JSX.Element | null {
-  // After a revocation, the account no longer names the invitation. Its row stays, to show the outcome.
-  const [number] = useState(account.invitation);
-  const line = useList(tab.session, 'invitations').lines?.find((it) => it.startsWith(`${number}|`));
-  const text = say('knowsInvitation', { name: shownName(tab.state.people, account.name) });
-  return line === undefined ? null : <FollowUp text={text} rows={[entryOf(line, tab).row]} isNew />;
 }

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { REVOKED_INVITATION } from '../../../base/released-phrases.ts';
 import { say } from '../i18n/say.ts';
 import { shownName } from '../model/names.ts';
 import { accountLabel } from '../model/roles.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar } from '../ui/elements.tsx';
 import type { Account } from './accounts.ts';
-import { InvitationUsedBy } from './invitations.tsx';
 import { RoomsOwnedBy } from './ownerless-rooms.tsx';
 import { NoteForm, Summary, useAction, type TabProps } from './parts.tsx';
 import { WebhooksCreatedBy } from './webhooks.tsx';
@@ -35,10 +35,12 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
   /** Runs `ban` or `unban`, which are the protocol's words for deactivating and reactivating. */
   const change = (action: string, sentence: 'nowDeactivated' | 'nowActive'): void => {
     onAct();
-    run(action, async () => {
+    run(action, async (reply) => {
       await tab.session.people.refresh(name);
       setIsAsking(false);
-      return say(sentence, { name: shown });
+
+      const changed = say(sentence, { name: shown });
+      return reply.includes(REVOKED_INVITATION) ? `${changed} ${say('leaversInvitationRevoked')}` : changed;
     });
   };
 
@@ -93,7 +95,6 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
         </div>
       )}
       {outcome}
-      {isDeactivated && isDone && <InvitationUsedBy account={account} {...tab} />}
       {isDeactivated && isDone && <RoomsOwnedBy name={name} {...tab} />}
       {isDeactivated && <WebhooksCreatedBy name={name} webhooks={webhooks} isNew={isDone} {...tab} />}
     </li>

@@ -1,0 +1,54 @@
+/*
+ * The invitations with which a "leaver" could sign up again. That is a user who was banned, deleted or made a
+ * guest, or a guest who was removed from their room. From version 13 on, the rules revoke these invitations.
+ */
+
+import type { AccountIndex, ConversationIndex } from '../ids.ts';
+import { idOfName } from '../text/account-ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
+import type { ChatState } from './chat-state.ts';
+import { membershipIn } from './conversation.ts';
+import { isKnownTo } from './invited-addresses.ts';
+import { accountWithId, type AuditEntry, type Invitation } from './people.ts';
+
+/** Revokes the invitations whose code the user has. With `room`, only those that create its guests. */
+export function revokeKnownInvitations(state: ChatState, user: AccountIndex, room?: ConversationIndex): void {
+  if (state.rules < VERSION_WITH.leaversInvitations) return;
+
+  // Most accounts that are deleted in numbers, such as IRC's temporary ones, need no search.
+  const person = state.people.personOf(user);
+  if (person.usedInvitation === 0 && person.mail === '') return;
+
+  const { invitations } = state.people;
+  const candidates = [...invitations.values()].filter((it) => room === undefined || it.guestRoom === room);
+  for (const { number } of candidates.filter((it) => isKnownTo(it, person))) invitations.delete(number);
+}
+
+/** The numbers of the usable invitations with which a leaver signed up, in ascending order. */
+export function invitationsUsedByLeavers(state: ChatState): readonly number[] {
+  const { invitations, auditLog } = state.people;
+
+  // Only the audit log remembers a deleted account.
+  const numbers = new Set<number>();
+  for (const entry of auditLog.values()) {
+    const invitation = entry.isSignUp === true ? invitations.get(Number(entry.subject)) : undefined;
+    if (invitation !== undefined && invitation.uses > 0 && hasLeft(state, entry, invitation))
+      numbers.add(invitation.number);
+  }
+  return [...numbers].sort((a, b) => a - b);
+}
+
+/** Whether the user of this sign-up has since lost the access that the invitation gives. */
+function hasLeft(state: ChatState, { by, atMs }: AuditEntry, invitation: Invitation): boolean {
+  const account = accountWithId(state, idOfName(by));
+  if (account === undefined) return true;
+
+  // A newer account with the same name is another one.
+  const person = state.people.personOf(account.index);
+  if (person.createdMs > atMs || person.ban !== null) return true;
+  if (invitation.guestRoom === undefined) return person.isGuest;
+
+  const room = state.conversations.table.get(invitation.guestRoom);
+  const status = room?.kind === 'room' ? membershipIn(state, room, account.index)?.kind : undefined;
+  return status === 'barred' || status === 'banned';
+}
