@@ -3,6 +3,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { conclave } from '../support/conclave.ts';
 import type { MachineClocks } from '../support/machine-clocks.ts';
+import { downloadAsOperator } from '../support/operator-download.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { Dialogue } from '../releases/dialogue.ts';
@@ -86,10 +87,7 @@ export function testUpgradedData(version: string, stored: () => StoredCluster): 
       const paths = new Set(replies.match(/\/files\/[0-9a-f]{32}\/[\w.]+/g));
       // Each of the scenario's two rounds has two files of each kind.
       expect(paths.size).toBe(8);
-      for (const path of paths) {
-        const response = await fetch(`${siteOf(cluster, 'n2')}${path}`);
-        expect(Buffer.from(await response.arrayBuffer()), path).toEqual(GIF);
-      }
+      for (const path of paths) expect(await downloadAsOperator(cluster, 'n2', path), path).toEqual(GIF);
     });
 
   it('supports rooms and history afterwards', async () => {

@@ -10,6 +10,7 @@ import { readBackup } from '../../src/node/backups/saved-chat.ts';
 import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { Command } from '../support/command.ts';
 import { newFileSigner } from '../support/file-signer.ts';
+import { downloadAsOperator } from '../support/operator-download.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { Dialogue } from './dialogue.ts';
@@ -153,11 +154,10 @@ describe.each(RELEASES_WITH_BACKUP)('a backup of release %s', (version) => {
     await expectAddedRoom(cluster, uploads);
     for (const { id, name } of lines.flatMap(({ file }) => file ?? [])) {
       const saved = readFileSync(join(folder, `${BACKUP}.files`, id));
-      const { status, body } = await requestHttp(formatAddress(cluster.node('n1').http), fileUrlPath({ id, name }), {
-        credentials: operatorCredentials({ config: cluster.config.file }),
-        timeoutMs: 60_000,
-      });
-      expect([status, body.equals(saved)], name).toEqual([200, true]);
+      expect(
+        (await downloadAsOperator(cluster, 'n1', `/files/${id}/${encodeURIComponent(name)}`)).equals(saved),
+        name,
+      ).toBe(true);
     }
 
     await expectStoredChat(

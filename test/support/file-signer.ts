@@ -17,11 +17,11 @@ export const signerWith =
   };
 
 /**
- * Logs in as a new client on this connection, and closes it. The client's login stays.
+ * Logs in as a new device on this connection, and closes it. That login stays, and ends no other.
  * @param login the fields of the command `0`, such as `ann123|password`.
  */
 export async function newFileSigner(connection: LineClient, login: string): Promise<FileSigner> {
-  connection.send(`#h|hello|${randomBytes(16).toString('hex')}|1`);
+  connection.send(`#h|hello|${randomBytes(16).toString('hex')}|1|device`);
   connection.send(`#1|0|${login}`);
 
   // A new cluster has no key for a moment.

@@ -137,19 +137,27 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
   });
 
   it('shows a forwarded picture to its recipient, who can forward it again and follow its link', async () => {
-    const [bob, cleo] = [await Person.open(cluster, 'n2', 'bob', browser), await Person.open(cluster, 'n3', 'cleo', browser)];
+    const [bob, cleo] = [
+      await Person.open(cluster, 'n2', 'bob', browser),
+      await Person.open(cluster, 'n3', 'cleo', browser),
+    ];
     for (const [at, person] of [bob, cleo].entries()) {
       await person.page.goto(siteOf(`n${at + 2}`));
       await person.createAccount(PASSWORD);
     }
     const forward = async ({ page }: Person, to: string): Promise<void> => {
-      const message = page.locator('li.message', { has: page.locator('.picture') }).last();
-      await message.hover();
-      await message.getByRole('button', { name: 'More' }).first().click();
+      await page
+        .locator('li.message', { has: page.locator('.picture') })
+        .last()
+        .press('Enter');
       await page.getByRole('button', { name: 'Forward' }).click();
-      await page.keyboard.type(to);
-      await page.locator('dialog').getByText(to, { exact: true }).first().waitFor();
+      await page.getByLabel('To a room or a person').fill(to);
       await page.keyboard.press('Enter');
+      await page
+        .getByRole('region', { name: `Conversation with ${to}` })
+        .locator('blockquote')
+        .first()
+        .waitFor();
     };
 
     await forward(ann, 'bob');

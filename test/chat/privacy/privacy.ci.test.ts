@@ -42,6 +42,8 @@
  *   fields named `text` or `topic` vary.
  * - A new method of the views needs a call or an exemption in `view-calls.ts`.
  *
+ * `downloads/` generates runs of its own for the files of messages.
+ *
  * `test/transport/pipe/visible-pauses.test.ts` has twins that differ only in the end, the hours, or the time
  * zone of a pause. Another user must receive the same replies and notices in both.
  */

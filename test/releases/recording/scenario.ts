@@ -13,7 +13,7 @@ import { Version6Scenario } from './version-6.ts';
 import { Version7Scenario } from './version-7.ts';
 import { Version8Scenario } from './version-8.ts';
 import { Version9Scenario } from './version-9.ts';
-import { stopRequiringFileLogins, storeVersion10 } from './version-10.ts';
+import { storeVersion10 } from './version-10.ts';
 import { Version11Scenario } from './version-11.ts';
 import { Version12Scenario } from './version-12.ts';
 
@@ -125,7 +125,6 @@ export async function runScenario(
 
   await version12.removeGuest();
   await version11.setFactorPolicy('optional');
-  await stopRequiringFileLogins(cluster);
   await version9.stopRefusing();
   await version6.afterSnapshot();
   await version7.afterSnapshot();

@@ -26,10 +26,6 @@ export async function storeVersion10(cluster: ScenarioCluster): Promise<void> {
   await cluster.operate('/settings', { fileAccess: 'login' });
 }
 
-/** Call it after the snapshots, because the tests of upgrades download files without a login. */
-export async function stopRequiringFileLogins(cluster: ScenarioCluster): Promise<void> {
-}
-
 async function logInDevice(cluster: ScenarioCluster, name: string): Promise<void> {
   const device = await cluster.connect('n3');
   await device.askTagged(`#hello|hello|${deviceId(name)}|1|device`);
