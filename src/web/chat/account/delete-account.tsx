@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
+import { ssoProviderName } from '../session/page-parameters.ts';
 import { isDeletionPending } from '../session/sso-login.ts';
 import { useStore } from '../session/store.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
@@ -30,6 +31,7 @@ export function PendingDeletion(props: DeleteAccountProps): JSX.Element | null {
 
   return (
     <Dialog title={say('deleteAccount')} onClose={close}>
+      <p>{say('signedInWith', { name: ssoProviderName() ?? '' })}</p>
       <DeletionForm {...props} />
     </Dialog>
   );
