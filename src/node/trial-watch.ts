@@ -3,7 +3,7 @@
  * the start cannot see that, if the node was down when a `publicUrl` was stored, or has an empty folder.
  */
 
-import type { ClusterConfig } from '../config/cluster-config.ts';
+import { isStrict, type ClusterConfig } from '../config/cluster-config.ts';
 import { SecretNeededError, whySecretIsNeeded } from '../config/trial.ts';
 import type { Halt, Replication } from './replication.ts';
 
@@ -16,6 +16,9 @@ export function watchTrial(
   halt: Halt,
 ): { close(): Promise<void> } {
   const timer = setInterval(() => {
+    // The operator has added a secret to the file, and restarts the nodes one at a time.
+    if (isStrict(config)) return;
+
     // A log that is behind may list a member that has been removed since.
     const members = replication.isCurrent ? replication.node.status().members : [];
     const why = whySecretIsNeeded(config, { shared: config.shared, members });

@@ -14,7 +14,7 @@ import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
-import { RealCluster } from '../support/real-cluster.ts';
+import { RealCluster, type RealClusterOptions } from '../support/real-cluster.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { until } from '../support/until.ts';
 
@@ -26,9 +26,9 @@ let ann: LineClient;
 let originalConfig: Settings;
 
 /** Starts a node for the enclosing `describe`. */
-function useNode(): void {
+function useNode(options: RealClusterOptions = {}): void {
   beforeAll(async () => {
-    cluster = await RealCluster.launch({ nodes: 1, secret: newSecret() });
+    cluster = await RealCluster.launch({ nodes: 1, ...options });
     await until('the cluster stores the shared settings', async () =>
       (await conclave.attempt(cluster, 'settings')).stdout.includes('publicUrl='),
     );
@@ -167,6 +167,10 @@ describe('changing a setting of a running node', () => {
     proxied.destroy();
     await changeShared({}, 'strangers.trustedProxies changed from ["127.0.0.0/8"] to []');
   });
+});
+
+describe('changing a setting of a running node with a secret', () => {
+  useNode({ secret: newSecret() });
 
   it('applies a new public URL and log level', async () => {
     // A node refuses an unknown host name with 421.
