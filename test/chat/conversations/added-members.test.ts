@@ -76,7 +76,8 @@ describe('add', () => {
     const group = /#\S+\d/.exec(users.type('ann', 'talk|bob,cleo'))![0];
     expect(users.type('ann', `add|${group}|eve`)).toContain('nobody can change');
 
-    users.typeAll('ann', 'create|#ops', `hook|#ops|disk|${'k'.repeat(32)}`);
+    users.type('ann', 'create|#ops');
+    users.do('ann', { kind: 'hook', room: '#ops', name: 'disk', key: 'k' });
     expect(users.type('ann', 'add|#den|disk-bot')).toContain('belongs to a webhook');
 
     users.limit({ roomMembers: 2 });
