@@ -7,12 +7,12 @@
 import type { Pausing } from '../base/cold-store.ts';
 import type { CommandBody } from '../chat/commands/index.ts';
 import type { AccountIndex } from '../chat/ids.ts';
-import { addressedFiles, withPlainLinks } from '../chat/text/file-address.ts';
+import { MAX_CARRIED_FILES, addressedFiles, withPlainLinks } from '../chat/text/file-address.ts';
 import type { FileViews } from '../chat/views/file-views.ts';
 
 /** Captures the ID in the page's link to a message, which each forward has near its start. */
 const MESSAGE_LINK = /\/#\/(\d{1,15})\b/g;
-/** Each link may cost a read from the disk for each file. */
+/** Each link may cost a read from the disk. */
 const MAX_LINKS = 8;
 
 /** Calls `visit` with each text of a command, at any depth. */
@@ -33,7 +33,7 @@ function mapTexts<Value>(value: Value, change: (text: string) => string): Value 
   return Object.fromEntries(fields) as Value;
 }
 
-/** The IDs of the files whose addresses are in a command, except for the uploads that it sends. */
+/** The IDs of the files whose addresses are in a command, from the last one, without its own uploads. */
 export function repeatedFiles(body: CommandBody): readonly string[] {
   const ids: string[] = [];
   forEachText(body, (text) => ids.push(...addressedFiles(text)));
@@ -44,26 +44,29 @@ export function repeatedFiles(body: CommandBody): readonly string[] {
   const uploads = parts.map((part) =>
     'file' in part && typeof part.file === 'object' ? part.file?.id : null,
   );
-  return [...new Set(ids)].filter((id) => !uploads.includes(id));
+  return [...new Set(ids.toReversed())].filter((id) => !uploads.includes(id));
 }
 
 /** Cuts the addresses of the files that the user cannot open. Null stands for a sender without a login. */
-export function withoutFilesClosedTo(
+export function* withoutFilesClosedTo(
   views: () => FileViews,
   account: AccountIndex | null,
   body: CommandBody,
 ): Pausing<CommandBody> {
-  // The node may have forgotten who has read which copy, or the page may have moved here from another node.
-  const linked: number[] = [];
-  forEachText(body, (text) => {
-    for (const [, id] of text.matchAll(MESSAGE_LINK)) if (linked.length < MAX_LINKS) linked.push(Number(id));
-  });
+  if (account === null) return yield* keepingOnly(views, body, () => false);
 
-  const edited = body.kind === 'edit' ? body.message : undefined;
-  const mayPassOn = (id: string): boolean =>
-    account !== null &&
-    (views().isInOwnMessage(account, id, edited) || views().mayPassOn(account, id, linked));
-  return keepingOnly(views, body, mayPassOn);
+  // A node knows only the copies that it has read lately, and a client may have moved here from another node.
+  // So the messages that the command edits or links to count as carriers too.
+  const linked: number[] = [];
+  forEachText(body, (text) =>
+    linked.push(...Array.from(text.matchAll(MESSAGE_LINK), ([, id]) => Number(id))),
+  );
+  const carried = yield* views().read(() => [
+    ...(body.kind === 'edit' ? views().carriedByOwn(account, body.message) : []),
+    ...linked.slice(0, MAX_LINKS).flatMap((message) => views().carriedBy(account, message)),
+  ]);
+
+  return yield* keepingOnly(views, body, (id) => carried.includes(id) || views().mayOpenByCopy(account, id));
 }
 
 /** Cuts all addresses but those of the bot's own files, because a webhook's code gives no right to read. */
@@ -79,9 +82,11 @@ function* keepingOnly<Body extends CommandBody>(
   body: Body,
   isKept: (id: string) => boolean,
 ): Pausing<Body> {
-  const foreign = new Set<string>();
-  for (const id of repeatedFiles(body)) {
-    if (views === undefined || !(yield* views().read(() => isKept(id)))) foreign.add(id);
-  }
+  // A message carries only its last addresses. Cutting all earlier ones unchecked bounds the work.
+  const ids = repeatedFiles(body);
+  const foreign = new Set(ids);
+  for (const id of ids.slice(0, MAX_CARRIED_FILES))
+    if (views !== undefined && (yield* views().read(() => isKept(id)))) foreign.delete(id);
+
   return foreign.size === 0 ? body : mapTexts(body, (text) => withPlainLinks(text, foreign));
 }

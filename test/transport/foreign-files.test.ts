@@ -8,12 +8,14 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { messageId } from '../../src/chat/ids.ts';
 import {
   addressedFiles,
-  carriesFile,
+  carriedFiles,
   formatFileAddress,
   fileUrlPath,
   withPlainLinks,
 } from '../../src/chat/text/file-address.ts';
 import { MAX_PART_BYTES } from '../../src/chat/text/split-text.ts';
+import { partsOf } from '../../src/transport/pipe/files.ts';
+import { hookKeyOf } from '../../src/transport/pipe/secret-hashes.ts';
 import { FileChat, fileNumbered } from '../chat/privacy/downloads/file-chat.ts';
 import { PASSWORD } from '../chat/privacy/run.ts';
 import { SEED } from '../support/seed.ts';
@@ -60,8 +62,8 @@ describe('a text with the address of a file', () => {
     const property = fc.property(texts, (parts) => {
       const text = parts.join('');
       const cut = withPlainLinks(text, new Set(addressedFiles(text)));
-      for (const word of cut.split(/\s/)) expect(carriesFile(word, id)).toBe(false);
-      expect(carriesFile(cut, id)).toBe(false);
+      for (const word of cut.split(/\s/)) expect(carriedFiles(word)).toEqual([]);
+      expect(carriedFiles(cut)).toEqual([]);
     });
     fc.assert(property, { seed: SEED, numRuns: 500 });
   });
@@ -72,6 +74,16 @@ describe('a text with the address of a file', () => {
 
     chat.send('cleo', `3|ann|${address} and ${formatFileAddress(missing)}`);
     expect(textOf('ann')).toBe(`${fileUrlPath(file)} and ${fileUrlPath(missing)}`);
+  });
+
+  it('keeps the ten files that a forward can have, after any number of other addresses', async () => {
+    const { chat } = withFile();
+    const files = Array.from({ length: 10 }, () => chat.upload());
+    chat.send('ann', `files|ben|${files.map(({ id }) => id).join()}|`);
+
+    const others = Array.from({ length: 30 }, (_, at) => fileNumbered(100 + at));
+    chat.send('ben', `3|cleo|${[...others, ...files].map(formatFileAddress).join(' ')}`);
+    for (const file of files) expect((await chat.download('cleo', file, chat.lastId)).status).toBe(200);
   });
 
   it('does not open an upload that is sent later', async () => {
@@ -178,6 +190,36 @@ describe("a webhook's long post", () => {
         .split(' ')
         .at(-1),
     ).toBe(fileUrlPath(file));
+  });
+});
+
+describe("a webhook's post", () => {
+  it("passes on its own bot's file", async () => {
+    const { chat } = withFile();
+    const file = chat.upload();
+    chat.send(
+      'ann',
+      `hook|#payroll|feed|${CODE}`,
+      'create|#hall|invited',
+      'add|#hall|cleo',
+      `hook|#hall|feed|${CODE}`,
+    );
+
+    const account = chat.machine.integrations().hook(hookKeyOf(CODE))!.bot.index;
+    const ticket = { account, clusterMs: chat.machine.files().ticketClusterMs };
+    const parts = partsOf('', [{ ...file, checksum: 'sum' }]);
+    chat.harness.n1.service.nodeCommands.submit(
+      { kind: 'post', key: hookKeyOf(CODE), text: '', parts, ticket },
+      () => undefined,
+    );
+    chat.settle();
+    expect((await chat.download('cleo', file)).status).toBe(404);
+
+    await chat.callWebhook(CODE, '/api/chat.postMessage', {
+      channel: '#hall',
+      text: formatFileAddress(file),
+    });
+    expect((await chat.download('cleo', file, chat.lastId)).status).toBe(200);
   });
 });
 

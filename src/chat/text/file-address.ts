@@ -94,7 +94,7 @@ export function parseFileText(text: string): FileText | null {
 }
 
 /** The maximum number of addresses that are read from the end of one text. */
-const MAX_FILES = 10;
+export const MAX_CARRIED_FILES = 10;
 
 /** Parses all file addresses at the end of a text. A forwarded message can have several. */
 export function parseAllFiles(text: string): {
@@ -105,7 +105,7 @@ export function parseAllFiles(text: string): {
   let caption = text;
   for (
     let found = parseFileText(text);
-    found !== null && files.length < MAX_FILES;
+    found !== null && files.length < MAX_CARRIED_FILES;
     found = parseFileText(caption)
   ) {
     files.unshift(found.file);
@@ -114,9 +114,9 @@ export function parseAllFiles(text: string): {
   return { caption, files };
 }
 
-/** Whether a message with this text opens the file for its readers. */
-export const carriesFile = (text: string, id: string): boolean =>
-  parseAllFiles(text).files.some((file) => file.id === id && !file.isGone);
+/** The IDs of the files that a message with this text opens for its readers. */
+export const carriedFiles = (text: string): readonly string[] =>
+  parseAllFiles(text).files.flatMap(({ id, isGone }) => (isGone ? [] : id));
 
 /** Every address has this. */
 export const ADDRESS_MARK = '?bytes=';
@@ -145,7 +145,7 @@ export function withFilesGone(text: string, exists: (id: string) => boolean): st
   // The addresses are taken off the end of the text, one at a time.
   let unchecked = text;
   let checked = '';
-  for (let count = 0; count < MAX_FILES; count += 1) {
+  for (let count = 0; count < MAX_CARRIED_FILES; count += 1) {
     const found = parseFileText(unchecked);
     if (found === null) break;
 
@@ -177,7 +177,7 @@ export function withAbsoluteFileAddress(text: string, site: string | null): stri
 export function plainFileText(text: string, carrierOf?: (id: string) => number | undefined): string {
   let caption = text;
   let described = '';
-  for (let count = 0; count < MAX_FILES; count += 1) {
+  for (let count = 0; count < MAX_CARRIED_FILES; count += 1) {
     const found = parseFileText(caption);
     if (found === null) break;
 

@@ -35,7 +35,7 @@ export async function downloadAccess(
     const views = source.views();
     const account = signerOf(views, id, query);
     if (account === null) return 'needs-login';
-    return views.mayOpen(account, id, carrier === undefined ? [] : [carrier]) ? 'allowed' : 'hidden';
+    return views.mayOpen(account, id, carrier) ? 'allowed' : 'hidden';
   };
   return runView(source.views().read(decide));
 }

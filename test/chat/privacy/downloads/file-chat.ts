@@ -73,7 +73,7 @@ export class FileChat {
     const limits = { clientsPerAccount: 64 };
     this.harness = new PipeHarness(options, limits, rules, undefined, [], { files }, this.disk.file);
     this.harness.n1.log.elect(this.harness.n1.log.node);
-    this.#app = this.#buildApp();
+    this.#app = this.#buildApp(files);
 
     const read = this.disk.raw.read.bind(this.disk.raw);
     this.disk.raw.read = (...args) => {
@@ -93,10 +93,11 @@ export class FileChat {
     return this.machine.conversations().last;
   }
 
-  #buildApp(): FastifyInstance {
+  #buildApp(files: FileService): FastifyInstance {
     const views = () => this.machine.files();
-    const store: Pick<FileStore, 'path' | 'find'> = {
+    const store: Pick<FileStore, 'path' | 'find' | 'replicateUnsent'> = {
       path: this.#folder,
+      replicateUnsent: async () => null,
       find: async (id: string) => join(this.#folder, id),
     };
     const app = buildHttpApp({
@@ -108,6 +109,7 @@ export class FileChat {
         views: () => this.machine.integrations(),
         isCurrentWithin: async () => true,
         wallTimeMs: Date.now,
+        files: { views, store: store as FileStore, service: files, publicUrl: () => undefined },
         nodeCommands: {
           submit: (body, done) => {
             this.harness.n1.service.nodeCommands.submit(body, done);
