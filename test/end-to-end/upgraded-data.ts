@@ -75,10 +75,14 @@ export function testUpgradedData(version: string, stored: () => StoredCluster): 
     await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
   });
 
-  // Releases before version 9 always deleted.
-  it('has whenFull=refuse on every node', async () => {
+  // Releases before version 9 always deleted, and those before 0.6.0 kept history for 365 days.
+  it('deletes no history on any node', async () => {
     for (const id of cluster.ids)
-      expect(await cluster.status(id)).toMatchObject({ whenFull: 'refuse', versions: { behaviour: NEWEST } });
+      expect(await cluster.status(id)).toMatchObject({
+        whenFull: 'refuse',
+        history: { historyDays: 36_500, historyLines: 1_000_000 },
+        versions: { behaviour: NEWEST },
+      });
   });
 
   if (hasAdministrators)
