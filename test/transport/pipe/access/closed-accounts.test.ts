@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PipeOptions } from '../../../../src/transport/pipe/pipe-context.ts';
 import { SimulatedIrcClient } from '../../irc/simulated-irc-client.ts';
+import { PipeHarness } from '../pipe-harness.ts';
 import { ANN, GuardedChat, LOGIN_CODE, type Caller } from './guarded-chat.ts';
 
 const APP_PASSWORD = 'Zk3-random-enough-71x';
@@ -58,6 +59,17 @@ describe('an account without a password, on a node with a secret', () => {
     const [chat, ben] = formerTrial();
     ben.must('password||plum-harbour-7');
     expect(chat.attempt('0|ben123|plum-harbour-7')).toBe('ok');
+  });
+
+  it('is refused although the node had not applied its creation when the request arrived', () => {
+    const harness = new PipeHarness();
+    Object.assign(harness.n2.service.context.options, { isStrict: true, openAccounts: 'nowhere' });
+    const [owner, stranger] = [harness.n1.connect(), harness.n2.connect()];
+
+    owner.sendRaw('1|ben\n');
+    stranger.sendRaw('0|ben123\n');
+    harness.settle();
+    expect(stranger.read()).toEqual([expect.stringContaining('this account has no password')]);
   });
 
   it('leaves the reply for an unknown account as it is', () => {
