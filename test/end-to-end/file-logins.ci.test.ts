@@ -86,7 +86,7 @@ afterAll(async () => {
 describe('the setting fileAccess of earlier releases', () => {
   it('cannot open files, and is in no advice', async () => {
     for (const change of ['fileAccess=link', 'fileAccess='])
-      expect((await conclave.exits(2, cluster, 'settings', change)).stderr).toContain(
+      expect((await conclave.exits(1, cluster, 'settings', change)).stderr).toContain(
         'fileAccess no longer exists',
       );
     expect(await conclave.report(cluster, 'doctor')).not.toContain('fileAccess');

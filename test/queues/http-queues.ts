@@ -240,7 +240,10 @@ export const pipelining: QueueUnderTest = {
           });
           if (socket.destroyed) continue;
 
-          expect(socket.received.match(/no such file|\/number-\d+/g)).toEqual(['no such file', ...paths]);
+          expect(socket.received.match(/Files need a login|\/number-\d+/g)).toEqual([
+            'Files need a login',
+            ...paths,
+          ]);
           onServed(id);
         }
       },
