@@ -10,7 +10,9 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '../../src/base/units.ts';
 import { ITEM } from '../../src/chat/snapshot/snapshot-format.ts';
+import { RESERVED_DAYS } from '../../src/chat/state/reserved-names.ts';
 import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import {
   Chat,
@@ -154,6 +156,7 @@ describe.each([...FIRST_AND_NEWEST, 11])('login under rules version %i', (versio
     const old = chat.createUser('ann', n2, 'hash');
     const proof = checkedLogin(chat, 'ann123', true);
     chat.do(old, deleteAccount('ann123'));
+    chat.advanceTime(RESERVED_DAYS * DAY_MS);
     chat.createUser('ann', n2, 'other hash');
     expect(chat.do(chat.connect(), proof)).toEqual({ kind: 'check-again' });
   });
@@ -283,6 +286,7 @@ describe.each(FIRST_AND_NEWEST)('account deletion under rules version %i', (vers
 
     chat.do(old, deleteAccount('ann123'));
 
+    chat.advanceTime(RESERVED_DAYS * DAY_MS);
     const next = chat.createUser('Ann');
     // Indexes are not reused: the first ann had 1, and bob has 2.
     expect(chat.view(next)?.account).toEqual({ index: 3, name: 'Ann' });

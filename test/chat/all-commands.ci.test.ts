@@ -17,6 +17,7 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { DAY_MS } from '../../src/base/units.ts';
 import { ByteWriter } from '../../src/chat/bytes/byte-writer.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
@@ -24,7 +25,7 @@ import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { ChatState, recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { AuditEntry, Invitation, Person } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
-import { SPENT_FOR_MS } from '../../src/chat/state/spent-uploads.ts';
+import { RESERVED_DAYS } from '../../src/chat/state/reserved-names.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
 import type { CommittedCommand } from '../../src/base/ordered-log.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
@@ -95,14 +96,18 @@ function deleteAllAccounts(chat: Chat): void {
   });
   for (const name of chat.names())
     chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'delete', name } });
-  // The IDs of an account's uploads stay until their tickets have expired.
-  chat.advanceTime(SPENT_FOR_MS + 60_000);
   for (let at = 0; at < SMALL_LIMITS.storedMessages; at += 1) {
     chat.do(NODE, { kind: 'depart' });
     for (const number of abandonedRoomsOf(chat))
       chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'delete-room', number } });
     chat.do(NODE, { kind: 'trim' });
   }
+
+  // Reserved names, and the IDs of an account's uploads, stay until they have expired.
+  expect(chat.machine.counts().messages).toBe(0);
+  chat.advanceTime((RESERVED_DAYS + 1) * DAY_MS);
+  do chat.do(NODE, { kind: 'trim' });
+  while (chat.machine.conversations().needsTrimming);
 }
 
 /** Kinds of records that belong to no account, and so survive the deletion of all accounts. */

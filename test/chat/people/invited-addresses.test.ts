@@ -139,13 +139,6 @@ describe('the ban of a user who never confirmed her address', () => {
     ban('eva');
     expect(usesLeft()).toEqual([]);
   });
-
-  it('leaves a code without recipients, which may be published', () => {
-    operate({ kind: 'invite', key: 'code', uses: 10, ...TERMS });
-    signUp();
-    ban('eva');
-    expect(usesLeft()).toEqual([9]);
-  });
 });
 
 it('the recipients of all invitations together are bounded', () => {

@@ -1,6 +1,6 @@
 /*
  * The name of a deleted room or account can be taken again. What IRC has cached about the earlier one must
- * not show in the later one.
+ * not show in the later one. These tests use rules that reserve no names, so that they need not wait.
  *
  * `nodes.logIn(name, node)` opens an IRC connection on node 0 or 1, and `nodes.ask` sends lines on one and
  * returns the reply. `nodes.signUp` creates an account, and returns its connection on the pipe protocol. A
@@ -14,8 +14,15 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { AbandonedAccounts } from '../../../src/transport/irc/abandoned-accounts.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
+
+const WITHOUT_RESERVATIONS = VERSION_WITH.reservedNames - 1;
+const nodesWith = (version: number): SimulatedIrcNodes =>
+  new SimulatedIrcNodes(new PipeHarness({}, {}, NEXT_RULES.slice(0, version)));
 
 /** A read mark, as `MARKREAD` sets and shows it. Without one, `MARKREAD` shows `*`. */
 const MARK = 'timestamp=2025-01-01T00:00:00.000Z';
@@ -24,7 +31,7 @@ const MARK = 'timestamp=2025-01-01T00:00:00.000Z';
 // zoe's.
 describe.each(['the secret', 'a wrong guess'])('the setter of the topic "%s"', (guess) => {
   it('is named in a room that has taken the name of a hidden one', async () => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     nodes.signUp('zoe', 'create|#board|invited|all');
     await nodes.ask(await nodes.logIn('zoe'), 'TOPIC #board :the secret', 'PART #board');
 
@@ -34,7 +41,7 @@ describe.each(['the secret', 'a wrong guess'])('the setter of the topic "%s"', (
 
   // The search for a topic's setter covers 500 lines, so it finds zoe's line only in the first case.
   it.each([0, 600])('is named if a hidden topic of the same room was %i lines old', async (lines) => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     const zoe = nodes.signUp('zoe', 'create|#board|open', 'topic|#board|the secret');
     zoe.send(...Array<string>(lines).fill('3|#board|hello'));
     await nodes.ask(await nodes.logIn('zoe'), 'QUIT');
@@ -52,7 +59,7 @@ describe.each([
   ['another node', 1],
 ])('after an event on %s', (_, node) => {
   it('a read mark does not pass to a later account', async () => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     nodes.signUp('bob');
     const ann = nodes.signUp('ann');
 
@@ -65,7 +72,7 @@ describe.each([
   });
 
   it('a read mark does not pass to a later room', async () => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     const ann = nodes.signUp('ann', 'create|#tea');
 
     await nodes.ask(await nodes.logIn('ann', node), `MARKREAD #tea ${MARK}`);
@@ -76,7 +83,7 @@ describe.each([
   });
 
   it('the names of an abandoned temporary account do not pass to a later account', async () => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     nodes.signUp('ann');
     const ann = await nodes.logIn('ann');
     const temporary = await nodes.connectTemporary('max', node);
@@ -90,7 +97,7 @@ describe.each([
   });
 
   it('the time of the last quit does not pass to a later account', async () => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     nodes.signUp('ann');
     const ann = await nodes.logIn('ann');
     const bob = nodes.signUp('bob');
@@ -104,7 +111,7 @@ describe.each([
   });
 
   it('an invitation is not announced to the members of an earlier room', async () => {
-    const nodes = new SimulatedIrcNodes();
+    const nodes = nodesWith(WITHOUT_RESERVATIONS);
     for (const name of ['bob', 'kim']) nodes.signUp(name);
     const zoe = nodes.signUp('zoe', 'create|#tea');
     const annOnPipe = nodes.signUp('ann', 'join|#tea');
@@ -124,7 +131,7 @@ describe.each([
 });
 
 it("a temporary account's real name from another node is shown until an account takes the nick", async () => {
-  const nodes = new SimulatedIrcNodes();
+  const nodes = nodesWith(WITHOUT_RESERVATIONS);
   nodes.signUp('ann');
   const ann = await nodes.logIn('ann');
   const temporary = nodes.harness.createUser('max');
@@ -139,7 +146,7 @@ it("a temporary account's real name from another node is shown until an account 
 });
 
 it('a client that is in a room gets a JOIN for a later room of the same name, and its reasons', async () => {
-  const nodes = new SimulatedIrcNodes();
+  const nodes = nodesWith(WITHOUT_RESERVATIONS);
   const annOnPipe = nodes.signUp('ann', 'create|#tea');
   const ann = await nodes.logIn('ann');
 
@@ -152,7 +159,7 @@ it('a client that is in a room gets a JOIN for a later room of the same name, an
 });
 
 it('AbandonedAccounts spares a later account with the name of a temporary account', async () => {
-  const nodes = new SimulatedIrcNodes();
+  const nodes = nodesWith(WITHOUT_RESERVATIONS);
   const { harness } = nodes;
   // A temporary account is recognized by its client ID, which is derived from this secret of the cluster.
   harness.n1.service.nodeCommands.submit(
@@ -170,4 +177,15 @@ it('AbandonedAccounts spares a later account with the name of a temporary accoun
   harness.connect().send('5|max123');
   harness.createUser('max').drop();
   expect(abandoned.scan(20_000)).toEqual([]);
+});
+
+it('a reserved name is refused with the reason, as a channel and as a nick', async () => {
+  const nodes = nodesWith(VERSION_WITH.reservedNames);
+  nodes.signUp('zoe', 'create|#board');
+  await nodes.ask(await nodes.logIn('zoe'), 'QUIT');
+  nodes.harness.connect().send('0|zoe123|secret', '5|zoe123');
+  nodes.signUp('eve');
+
+  expect(await nodes.ask(await nodes.logIn('eve'), 'JOIN #board')).toMatch(/ 403 eve #board .*used recently/);
+  expect((await nodes.connectTemporary('zoe')).received).toMatch(/ 433 .* zoe .*used recently/);
 });
