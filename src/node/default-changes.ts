@@ -21,7 +21,7 @@ import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import { limitsAuditEntry } from '../transport/http/admin/audit-notes.ts';
 import { OLD_RETENTION, conversationLimits } from './settings/settings.ts';
 
-type Chat = Pick<ChatMachine, 'people' | 'conversations' | 'limits' | 'whenFull'>;
+type Chat = Pick<ChatMachine, 'people' | 'conversations' | 'limits' | 'whenFull' | 'time'>;
 
 interface Values {
   readonly registration: 'open' | 'invited' | 'closed';
@@ -37,6 +37,10 @@ const SAFE: Values = { registration: 'invited', whenFull: 'refuse', ...KEEP_HIST
 const NAMES = Object.keys(OLD) as readonly Name[];
 const LIMIT_NAMES = NAMES.filter((name) => name !== 'registration');
 
+/**
+ * A marker's value is the cluster time of the decision. The audit log's dates are no substitute, because
+ * after an outage they lag until most nodes have reported their clocks.
+ */
 const SIGN_UP_MARKER = 'decided.signUp';
 const LIMITS_MARKER = 'decided.limits';
 
@@ -54,7 +58,7 @@ interface Changes {
 }
 
 /** What a node with this configuration must submit; null if there is nothing. */
-export function dueChanges(chat: Chat, config: ClusterConfig, wallTimeMs: number): Changes | null {
+export function dueChanges(chat: Chat, config: ClusterConfig): Changes | null {
   const { sharedSettings } = chat.people();
   // A trial stays open and undecided, so that it is switched when it gains a secret.
   const isOpenTrial = !isStrict(config) && config.signUp !== 'invited';
@@ -62,7 +66,7 @@ export function dueChanges(chat: Chat, config: ClusterConfig, wallTimeMs: number
   const areLimitsDue = !sharedSettings.has(LIMITS_MARKER);
 
   // The node that switched could not read this node's configuration, which may have chosen the old value.
-  const overridden = recentSwitches(chat, wallTimeMs).filter((name) => isChosenInFile(config, name));
+  const overridden = recentSwitches(chat).filter((name) => isChosenInFile(config, name));
 
   const commands = [
     ...(isSignUpDue ? signUpCommands(chat, config) : []),
@@ -148,8 +152,8 @@ function setLimits(chat: Chat, base: ConversationLimits, changes: Partial<Values
 }
 
 /** What `status` prints about a chat that nobody can enter yet, and about the recent switches. */
-export function defaultsNotices(chat: Chat, wallTimeMs: number): readonly string[] {
-  const switched = recentSwitches(chat, wallTimeMs);
+export function defaultsNotices(chat: Chat): readonly string[] {
+  const switched = recentSwitches(chat);
   const limits = switched.filter((name) => name !== 'registration');
   const { registration, invitations } = chat.people();
 
@@ -191,25 +195,29 @@ function isChosenInFile({ signUp, limits, origin }: ClusterConfig, name: Name): 
 }
 
 /** The settings that were switched recently, and that no operator has set since. */
-function recentSwitches(chat: Chat, wallTimeMs: number): readonly Name[] {
+function recentSwitches(chat: Chat): readonly Name[] {
+  const { sharedSettings } = chat.people();
+  const recent = NAMES.filter((name) => {
+    const decidedAtMs = Number(
+      sharedSettings.get(name === 'registration' ? SIGN_UP_MARKER : LIMITS_MARKER) ?? Infinity,
+    );
+    return chat.time.clusterMs - decidedAtMs < UNDO_WITHIN_MS;
+  });
+
   const values = valuesIn(chat);
   const changes = lastChanges(chat);
-  return NAMES.filter((name) => {
-    const change = values[name] === SAFE[name] ? changes.get(name) : undefined;
-    return change?.by === SAFE_DEFAULTS && Math.abs(wallTimeMs - change.atMs) < UNDO_WITHIN_MS;
-  });
+  return recent.filter((name) => values[name] === SAFE[name] && changes.get(name)?.by === SAFE_DEFAULTS);
 }
 
 /** The audit log's newest entry about each setting, with the value that it set. */
-function lastChanges(chat: Chat): ReadonlyMap<string, { by: string; atMs: number; value: string }> {
-  const changes = new Map<string, { by: string; atMs: number; value: string }>();
+function lastChanges(chat: Chat): ReadonlyMap<string, { by: string; value: string }> {
+  const changes = new Map<string, { by: string; value: string }>();
   for (const entry of chat.people().auditLog) {
-    const { what, subject, note, by, atMs } = shownAuditEntry(entry);
-    if (what === 'registration') changes.set(what, { by, atMs, value: subject });
+    const { what, subject, note, by } = shownAuditEntry(entry);
+    if (what === 'registration') changes.set(what, { by, value: subject });
     if (what !== 'limits') continue;
 
-    for (const [, name = '', value = ''] of note.matchAll(/(\w+)=(\S+)/g))
-      changes.set(name, { by, atMs, value });
+    for (const [, name = '', value = ''] of note.matchAll(/(\w+)=(\S+)/g)) changes.set(name, { by, value });
   }
   return changes;
 }

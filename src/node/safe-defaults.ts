@@ -70,7 +70,7 @@ export class SafeDefaults {
     const claims = openClaims(machine);
     const position = claims.findIndex((it) => it.node === self && it.incarnation === incarnation);
     const hasClaimed = position !== -1;
-    const changes = dueChanges(machine, config, wallTimeMs());
+    const changes = dueChanges(machine, config);
     if (changes === null && !hasClaimed) return this.#finish();
     if (incarnation === null) return;
 
@@ -84,8 +84,10 @@ export class SafeDefaults {
     }
     if (position > 0) return;
 
+    const value = `${machine.time.clusterMs}`;
+    const markers = store((changes?.markers ?? []).map((name) => ({ name, value })));
+
     // The node serves even if the rules refuse a change, such as open sign-up in a chat with guests.
-    const markers = store((changes?.markers ?? []).map((name) => ({ name, value: 'true' })));
     this.#submit([...(changes?.commands ?? []), markers], nowMs, () => this.#finish());
   }
 

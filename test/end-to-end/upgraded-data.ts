@@ -85,6 +85,11 @@ export function testUpgradedData(version: string, stored: () => StoredCluster): 
       });
   });
 
+  if (!hasVersion8)
+    it('shows how to undo that, however long the cluster was down', async () => {
+      expect(await conclave.report(cluster, 'status')).toContain('limits whenFull=delete-oldest');
+    });
+
   if (hasAdministrators)
     it('serves the stored files of webhooks and of pinned messages', async () => {
       const replies = contents.version7?.flatMap(({ reply }) => reply).join('\n') ?? '';

@@ -83,7 +83,7 @@ class Cluster {
     return { registration, whenFull: machine.whenFull, historyDays, historyLines, storedMessages };
   }
 
-  start(index: number, config = PLAIN, wallTimeMs = NOW_MS): void {
+  start(index: number, config = PLAIN): void {
     const self = IDS[index]!;
     this.chat.restart(self);
     const inFlight: Node['inFlight'] = [];
@@ -93,7 +93,7 @@ class Cluster {
       machine: this.chat.machine,
       incarnation: () => this.chat.incarnations.get(self)!,
       isLeader: () => this.leader === index,
-      wallTimeMs: () => wallTimeMs,
+      wallTimeMs: () => NOW_MS,
       submit: (bodies, done) =>
         void inFlight.push(...bodies.map((body) => ({ body, done: body === bodies.at(-1) ? done : null }))),
       onDone: () => undefined,
@@ -117,8 +117,8 @@ class Cluster {
     return this;
   }
 
-  run(config = PLAIN, wallTimeMs = NOW_MS): this {
-    for (const index of IDS.keys()) this.start(index, config, wallTimeMs);
+  run(config = PLAIN): this {
+    for (const index of IDS.keys()) this.start(index, config);
     return this.settle();
   }
 
@@ -210,7 +210,7 @@ describe.each([
       const { machine } = cluster.settle().chat;
       expect(cluster.values).toEqual({ ...SAFE, historyDays: 30 });
       expect([machine.people().invitations.length, machine.conversations().limits.rooms]).toEqual([1, 7]);
-      expect(defaultsNotices(machine, NOW_MS)).toEqual([]);
+      expect(defaultsNotices(machine)).toEqual([]);
     });
     fc.assert(property, { seed: SEED, numRuns: randomRuns(600) });
   });
@@ -241,14 +241,15 @@ describe('the safe defaults', () => {
 
   it('can be undone for 30 days, as the notices say', () => {
     const cluster = new Cluster().run();
+    cluster.chat.advanceTime(29 * DAY_MS);
     cluster.choose('historyLines');
-    expect(defaultsNotices(cluster.chat.machine, NOW_MS + 29 * DAY_MS)).toEqual([
+    expect(defaultsNotices(cluster.chat.machine)).toEqual([
       expect.stringMatching(/users registration open$/),
       expect.stringMatching(/limits whenFull=delete-oldest historyDays=365 storedMessages=2000000$/),
     ]);
 
-    const laterMs = NOW_MS + 31 * DAY_MS;
-    expect(defaultsNotices(cluster.chat.machine, laterMs)).toEqual([]);
-    expect(cluster.run(configChoosing(NAMES), laterMs).values).toEqual({ ...SAFE, historyLines: 20_000 });
+    cluster.chat.advanceTime(2 * DAY_MS);
+    expect(cluster.run(configChoosing(NAMES)).values).toEqual({ ...SAFE, historyLines: 20_000 });
+    expect(defaultsNotices(cluster.chat.machine)).toEqual([]);
   });
 });

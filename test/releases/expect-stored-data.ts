@@ -56,9 +56,18 @@ async function expectDeviceResumes(
 async function expectReplies(asked: StoredConversations['asked'], person: Dialogue): Promise<void> {
   for (const { command, reply } of asked) {
     const stored = reply.map(withoutChangingParts);
-    const lines = (await person.askTagged(`#q|${command}`)).map(withoutChangingParts);
+    const lines = withoutSafeDefaults(await person.askTagged(`#q|${command}`)).map(withoutChangingParts);
     expect(withoutNewFields(lines, stored), command).toEqual(stored);
   }
+}
+
+/** Drops the audit entry of a running node's switch to the safe defaults, also from the reply's count. */
+function withoutSafeDefaults(lines: readonly string[]): readonly string[] {
+  const kept = lines.filter((line) => !line.includes(';by=safe%20defaults;'));
+  const dropped = lines.length - kept.length;
+  return kept.map((line) =>
+    line.replace(/(?<=\|ok\|)\d+(?= entries$)/, (count) => `${Number(count) - dropped}`),
+  );
 }
 
 /**
