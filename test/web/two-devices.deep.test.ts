@@ -30,7 +30,7 @@ describe('one account on two devices (needs Chromium)', () => {
     const ports = new ReservedPorts();
     const [port = 0] = await ports.take(1);
     publicUrl = `http://127.0.0.1:${port}`;
-    const options = { nodes: 1, publicUrl };
+    const options = { nodes: 1, publicUrl, openAccounts: 'everywhere' } as const;
     [cluster, browser] = await Promise.all([RealCluster.launch(options), startChromium()]);
     ports.release();
     link = new LinkProxy(port, cluster.node('n1').http.port);

@@ -33,7 +33,10 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     const ports = new ReservedPorts();
     const [port = 0] = await ports.take(1);
     publicUrl = `http://127.0.0.1:${port}`;
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1, publicUrl }), startChromium()]);
+    [cluster, browser] = await Promise.all([
+      RealCluster.launch({ nodes: 1, publicUrl, openAccounts: 'everywhere' }),
+      startChromium(),
+    ]);
     ports.release();
     link = new LinkProxy(port, cluster.node('n1').http.port);
   });
