@@ -12,6 +12,7 @@ import { PREVIOUS_RELEASE } from '../releases/stored-release.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { takeRequestExceptions } from '../support/request-exceptions.ts';
 import { until } from '../support/until.ts';
 import { unpackPreviousProgram } from './stored-cluster.ts';
 
@@ -159,6 +160,9 @@ describe(`a cluster of release ${PREVIOUS_RELEASE} that needs a secret`, () => {
       cluster.start(id);
       await cluster.untilVoting(id);
     }
+
+    // `doctor` asks for routes that old nodes lack. They look for a page, but the stored program has none.
+    for (const line of takeRequestExceptions()) expect(line).toMatch(/ENOENT.*\/previous\/.* in GET \*/);
 
     expect(await doctor()).toContain('secret finish');
     await conclave(cluster, 'secret', 'finish');
