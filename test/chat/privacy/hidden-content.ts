@@ -149,6 +149,8 @@ export class HiddenContent {
     this.#conversations.omitsLines = this.#conversations.refuses && !hasAddedLine;
 
     const firstNew = this.#conversations.nextLine;
+    // The twins' rules do the same.
+    this.#model.state.reservedNames.expireAll();
     const expected = this.#model.apply(node, { ...command, body }, atMs, result);
     if (outcomeOf(expected) !== outcomeOf(result))
       throw new Error(

@@ -20,6 +20,8 @@ import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { UNKNOWN_FILE_INFO } from '../../../src/uploads/upload.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
+import type { Rules } from '../../../src/chat/versions.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { plainly } from '../../support/plain-command.ts';
@@ -52,6 +54,15 @@ export interface Applied {
 }
 
 export const CHAT_LIMITS = { ...LIMITS, clientsPerAccount: 16 };
+
+/** Reserved names expire before each command, so that a run can test a name's next holder without waiting. */
+const TWIN_RULES = NEXT_RULES.map((decide, position): Rules => {
+  if (position + 1 < VERSION_WITH.reservedNames) return decide;
+  return (state, from, command) => {
+    while (state.reservedNames.hasExpired(Infinity)) state.reservedNames.expire(Infinity);
+    return decide(state, from, command);
+  };
+});
 const PIPE_OPTIONS = { commandsPerSecond: 1e6, commandBurst: 1e6, maxLinesBehind: 30 };
 const FILES: FileService = {
   site: 'https://chat.example',
@@ -111,10 +122,10 @@ export class Twin {
     };
 
     // The harness activates the last rules of the list, and the machine looks up later ones in it.
-    const rules = NEXT_RULES.slice(0, firstRules);
+    const rules = TWIN_RULES.slice(0, firstRules);
     const cold = storage === 'memory' ? undefined : this.#disk.file;
     this.#harness = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], { files: FILES }, cold);
-    rules.push(...NEXT_RULES.slice(firstRules));
+    rules.push(...TWIN_RULES.slice(firstRules));
     this.machine = this.#harness.cluster.machine;
     if (hasSlowDeletions) this.#harness.n1.log.elect(this.#harness.n2.log.node);
 

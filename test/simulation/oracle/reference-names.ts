@@ -31,6 +31,10 @@ export class ReferenceNames {
     this.#reserved.set(folded(name), { holder, untilMs: Math.floor(conversations.atMs) + DAYS * DAY_MS });
   }
 
+  expireAll(): void {
+    this.#reserved.clear();
+  }
+
   /** The refusal if the name of a room is reserved for another user; otherwise null. */
   roomRefusal(name: string, user: number): ChatResult | null {
     const holder = this.holderOf(name);
