@@ -133,7 +133,7 @@ its own, and its source file defines its bytes:`,
 const versions = (): readonly string[] => [
   '## Versions of the rules',
   `A cluster writes the chat's snapshot in the format of its version of the rules. It thus keeps writing what
-its older nodes can read, until \`conclave upgrade\` raises the version.
+its older nodes can read, until it switches to the next version.
 [version-table.ts](../../src/chat/version-table.ts) lists what each version adds.`,
   `Versions 1 to ${VERSIONS.length} write the formats ${VERSIONS.map((it) => it.snapshotFormat).join(', ')}, in that order.`,
 ];
