@@ -109,6 +109,16 @@ describe('documented proxy configurations', () => {
     expect(log()).not.toContain('secret');
   });
 
+  it.for(PROXIES)('set HSTS on responses and refusals in $name', async (proxy, { skip }) => {
+    skip(!isInstalled(proxy), `${proxy.name} is not installed`);
+    const { site } = await startProxy(proxy, node.address.port);
+
+    for (const path of ['/healthz', '/status', '/files/unknown']) {
+      const { headers } = await fetch(site + path);
+      expect(headers.get('strict-transport-security'), path).toBe('max-age=31536000');
+    }
+  });
+
   it.concurrent.for(PROXIES)(
     'pass a slow download and a slow upload of maximum size through $name',
     async (proxy, { skip }) => {
