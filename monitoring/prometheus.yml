@@ -17,7 +17,7 @@ scrape_configs:
     # Name the "http" address of each node, and correct the list when you replace a machine.
     static_configs:
       - targets: ['192.0.2.11:8001', '192.0.2.12:8001', '192.0.2.13:8001']
-    # Or get the list from the nodes, through a proxy that outlives the machines. The example proxies refuse
-    # this path, so first allow it for Prometheus' address.
+    # Or get the list from the nodes, through a TCP load balancer that outlives the machines. Nodes refuse this
+    # path through an HTTP proxy, and accept only known host names, such as that of publicUrl.
     # http_sd_configs:
-    #   - url: https://chat.example.com/metrics/targets
+    #   - url: http://chat.example.com:8001/metrics/targets
