@@ -171,6 +171,10 @@ export function defaultsNotices(chat: Chat): readonly string[] {
     notices.push(
       `Old defaults that delete messages were replaced (${assignments(SAFE, limits)}). To undo that: npx --no conclave limits ${assignments(OLD, limits)}`,
     );
+
+  const { historyLines } = chat.conversations().limits;
+  if (switched.includes('whenFull') && historyLines < SAFE.historyLines)
+    notices.push(`historyLines=${historyLines} deletes nothing, because it needs whenFull=delete-oldest.`);
   return notices;
 }
 

@@ -13,6 +13,7 @@
 import type { ChatMachine } from '../chat/chat-machine.ts';
 import type { CommandBody } from '../chat/commands/index.ts';
 import type { NodeId } from '../chat/ids.ts';
+import { MAX_SHARED } from '../chat/state/settings-and-hooks.ts';
 import { FLOOR } from '../chat/version-table.ts';
 import { SAFE_DEFAULTS, isBookkeeping } from '../chat/views/audit-entries.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
@@ -84,8 +85,10 @@ export class SafeDefaults {
     }
     if (position > 0) return;
 
+    // The rules would refuse markers that do not fit, and the claims would then never end.
+    const room = MAX_SHARED - machine.people().sharedSettings.size;
     const value = `${machine.time.clusterMs}`;
-    const markers = store((changes?.markers ?? []).map((name) => ({ name, value })));
+    const markers = store((changes?.markers ?? []).slice(0, room).map((name) => ({ name, value })));
 
     // The node serves even if the rules refuse a change, such as open sign-up in a chat with guests.
     this.#submit([...(changes?.commands ?? []), markers], nowMs, () => this.#finish());

@@ -174,7 +174,9 @@ describe('conclave backup --nightly', () => {
       if (parts.some((name) => statSync(join(filesFolder, name)).size > 0)) throw new CliError('no space');
     };
 
-    await expect(saveBackup(join(folder, 'mon'), nodes, requireSpace)).rejects.toThrow(/^no space$/);
+    await expect(saveBackup(join(folder, 'mon'), nodes, 'manual', requireSpace)).rejects.toThrow(
+      /^no space$/,
+    );
     expect(readdirSync(folder)).toEqual([]);
   });
 

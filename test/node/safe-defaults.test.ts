@@ -6,6 +6,7 @@ import { DAY_MS } from '../../src/base/units.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { MAX_AUDIT_ENTRIES } from '../../src/chat/state/people.ts';
+import { MAX_SHARED } from '../../src/chat/state/settings-and-hooks.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { defaultsNotices, operate } from '../../src/node/default-changes.ts';
 import { SafeDefaults } from '../../src/node/safe-defaults.ts';
@@ -228,6 +229,17 @@ describe('the safe defaults', () => {
     expect(new Cluster().run(configChoosing(NAMES)).run().values).toEqual(OLD);
   });
 
+  it('let every node serve if the shared settings have no room for the markers', () => {
+    const cluster = new Cluster();
+    const values = Array.from({ length: MAX_SHARED }, (_, index) => ({
+      name: `n${index}.publicUrl`,
+      value: '""',
+    }));
+    cluster.chat.do({ node: IDS[0]!, number: 0 }, operate('root', { kind: 'settings', values }));
+    expect(cluster.chat.machine.people().sharedSettings.size).toBe(MAX_SHARED);
+    expect(cluster.run().values).toEqual(SAFE);
+  });
+
   it('leave a trial open until it gains a secret', () => {
     const cluster = new Cluster().run(TRIAL);
     expect(cluster.values).toEqual({ ...SAFE, registration: 'open' });
@@ -246,6 +258,7 @@ describe('the safe defaults', () => {
     expect(defaultsNotices(cluster.chat.machine)).toEqual([
       expect.stringMatching(/users registration open$/),
       expect.stringMatching(/limits whenFull=delete-oldest historyDays=365 storedMessages=2000000$/),
+      expect.stringMatching(/^historyLines=20000 deletes nothing/),
     ]);
 
     cluster.chat.advanceTime(2 * DAY_MS);

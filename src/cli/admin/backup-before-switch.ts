@@ -3,7 +3,7 @@
  * (`node/switch/switch-backup.ts`). It is `conclave backup`, but it spares the node beside it.
  */
 
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { dirname, join } from 'node:path';
 import { diskSpace } from '../../disk/disk-space.ts';
@@ -45,8 +45,8 @@ export async function backupBeforeSwitch(
     symlinkSync(filesFolder(nodeFolder), neighbor, 'junction');
 
     const credentials = localCredentials(secretFile ?? null, () => dirname(nodeFolder));
-    await saveBackup(path, await findNodes({ ask: address }, credentials), requireSpace);
-    rmSync(neighbor);
+    await saveBackup(path, await findNodes({ ask: address }, credentials), 'switch', requireSpace);
+    unlinkSync(neighbor);
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof NoSpaceError)) throw error;

@@ -44,12 +44,15 @@ export interface BackupOptions extends ClusterOptions {
 export async function backupCommand(file: string, options: BackupOptions): Promise<number> {
   if (options.verify === true) return verify(file);
   await refuseToOverwrite(file);
-  await saveBackup(absolutePath(file), await findNodes(options));
+  await saveBackup(absolutePath(file), await findNodes(options), 'manual');
   return EXIT.ok;
 }
 
-/** What becomes of a backup if no node sends a file, but one may have it. */
-type IfNotFetched = 'fail' | 'leave-out';
+/**
+ * Why a backup is made. A `nightly` one leaves out a file that no node sends, where the others fail. The
+ * cluster does not record one before the `switch` of the rules, which would hide that no others are made.
+ */
+type Occasion = 'manual' | 'nightly' | 'switch';
 
 export interface SavedBackup extends VerifiedBackup {
   /** Says which files were left out, and why. Null if the backup is complete. */
@@ -63,14 +66,14 @@ export interface SavedBackup extends VerifiedBackup {
 export async function saveBackup(
   path: string,
   nodes: BackupNodes,
+  occasion: Occasion,
   requireSpace: SpaceCheck = () => undefined,
-  ifNotFetched: IfNotFetched = 'fail',
 ): Promise<SavedBackup> {
   const downloads = new BackupDownloads(nodes, printWarning, requireSpace);
   const draft = new BackupDraft(path, requireSpace);
   const notFetched: FileNotFetchedError[] = [];
   const snapshot = await save(draft, downloads, (error) => {
-    if (ifNotFetched === 'fail' || !(error instanceof FileNotFetchedError)) throw error;
+    if (occasion !== 'nightly' || !(error instanceof FileNotFetchedError)) throw error;
     notFetched.push(error);
   });
 
@@ -81,7 +84,7 @@ export async function saveBackup(
   }
 
   if (notFetched.length === 0) {
-    await downloads.confirm();
+    if (occasion !== 'switch') await downloads.confirm();
     report(draft, snapshot);
   }
   for (const sentence of describeLost(draft.lost))

@@ -170,7 +170,7 @@ async function saveAndRotate(run: Run, nodes: BackupNodes): Promise<void> {
 
   // A file that cannot be fetched must not cost the messages, least of all while a node is down.
   const checkSpace = (bytes: number): void => requireSpace(folder, bytes);
-  const saved = await saveBackup(join(folder, run.name), nodes, checkSpace, 'leave-out');
+  const saved = await saveBackup(join(folder, run.name), nodes, 'nightly', checkSpace);
 
   try {
     await rotate(run, saved);
