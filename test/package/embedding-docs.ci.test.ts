@@ -13,7 +13,7 @@ import {
 } from '../../src/raft/index.ts';
 import { TestCluster } from '../../src/raft/testing/index.ts';
 import { Command } from '../support/command.ts';
-import { GUIDE, compileExamples } from './library-guide.ts';
+import { GUIDE, compileExamples, useExampleSecret } from './library-guide.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -31,6 +31,8 @@ interface Examples {
 const folder = temporaryFolder();
 let compilerErrors: string;
 let guide: Examples;
+
+useExampleSecret();
 
 beforeAll(async () => {
   mkdirSync(join(folder, 'node_modules'));

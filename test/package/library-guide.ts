@@ -4,10 +4,17 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, vi } from 'vitest';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export const GUIDE = readFileSync(join(ROOT, 'docs/reference/raft-library.md'), 'utf8');
+
+/** Sets the variable from which the examples take their secret, for this file and its child processes. */
+export function useExampleSecret(): void {
+  beforeAll(() => void vi.stubEnv('RAFT_SECRET', 'a secret for the examples of the guide'));
+  afterAll(() => void vi.unstubAllEnvs());
+}
 
 const codeBlocks = (page: string, language: string): readonly string[] =>
   [...page.matchAll(/^```(\w+)\n(.*?)^```$/gms)].flatMap(([, name, text]) =>

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { GUIDE, compileExamples } from './library-guide.ts';
+import { GUIDE, compileExamples, useExampleSecret } from './library-guide.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -15,6 +15,8 @@ describe('conclave-raft, installed in an empty folder', () => {
   let installed: string;
   const run = (command: string, ...args: readonly string[]): string =>
     execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
+
+  useExampleSecret();
 
   beforeAll(() => {
     installed = join(folder, 'node_modules/conclave-raft');
