@@ -48,8 +48,14 @@ export function endLogins(
 }
 
 /** Ends all logins of an account whose devices are no longer trusted. */
-export const revokeLogins = (state: ChatState, account: Readonly<Account>): readonly Change[] =>
-  endLogins(state, account, state.rules >= VERSION_WITH.revokedLogins ? 'revoked' : 'operator', null);
+export function revokeLogins(state: ChatState, account: Readonly<Account>): readonly Change[] {
+  if (state.rules < VERSION_WITH.revokedLogins) return endLogins(state, account, 'operator', null);
+
+  return [
+    { kind: 'restateLogouts', account: account.index, because: 'revoked' },
+    ...endLogins(state, account, 'revoked', null),
+  ];
+}
 
 /**
  * Voids the emailed links when an address is set or removed. A link to an earlier or mistyped address could

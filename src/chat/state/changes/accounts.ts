@@ -84,6 +84,9 @@ export function deleteAccount(
   for (const device of state.accounts.get(index)?.devices ?? [])
     endDeviceLogin(state, { client: device, because: device === requester ? null : 'deleted' });
 
+  if (state.rules >= VERSION_WITH.revokedLogins)
+    restateLogouts(state, { account: index, because: 'deleted' });
+
   // Release its clients.
   const account = state.accounts.get(index);
   if (account === undefined) return;
@@ -112,6 +115,19 @@ export function deleteAccount(
   // The picture goes first, because only `setPicture` tells the nodes to delete its file.
   setPicture(state, { account: index, file: null });
   state.tables.deleteOwnedBy(index);
+}
+
+/** Gives a new reason to the account's clients whose login was ended earlier, such as by an expiry. */
+export function restateLogouts(
+  state: ChatState,
+  { account, because }: { account: AccountIndex; because: LoggedOutBecause },
+): void {
+  for (const key of state.accounts.get(account)?.clients ?? []) {
+    if ((state.clients.get(key)?.loggedOutBecause ?? null) === null) continue;
+
+    state.alterClient(key, (it) => void (it.loggedOutBecause = because));
+    markDeviceDirty(state, key);
+  }
 }
 
 /** A placeholder for deletions that no connection requested. */

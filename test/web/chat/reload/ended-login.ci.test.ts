@@ -203,6 +203,20 @@ describe('a draft in a browser that is offline', () => {
   });
 });
 
+describe('a draft that an expired login has left', () => {
+  it.each(ENDINGS.slice(0, 3))('is deleted after %s', async (_, __, end) => {
+    const { cluster, tabs, shared, settle } = await setUp();
+    tabs[0].tab.draftsOf('ann').save('ben', 'draft');
+    expireLogins(cluster);
+    await settle();
+    expect(new Drafts(shared, 'ann').of('ben')).toBe('draft');
+
+    end(cluster);
+    await settle();
+    expect(new Drafts(shared, 'ann').of('ben')).toBe('');
+  });
+});
+
 describe('a draft from after a sign-out', () => {
   it('stays when a tab that is still signed out connects again', async () => {
     const { cluster, browser, tabs, shared, settle, signIn } = await setUp();
