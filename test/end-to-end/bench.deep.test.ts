@@ -62,6 +62,14 @@ describe('conclave bench', () => {
     expect(await accounts()).toBe(before + 4);
   });
 
+  it('signs up with an invitation of its own if the cluster requires one', async () => {
+    await conclave(cluster, 'users', 'registration', 'invited');
+    const words = 'bench --seconds 1 --in-flight 2 --online'.split(' ');
+    const { code, stderr } = await conclave.attempt(cluster, ...words);
+    expect([code, stderr]).toEqual([0, '']);
+    expect(await conclave(cluster, 'invitations', 'list')).not.toContain('bench');
+  });
+
   it('rejects a non-numeric --in-flight with exit code 2', async () => {
     const { stderr } = await conclave.exits(2, cluster, 'bench', '--in-flight', 'many');
     expect(stderr).toContain('It must be a whole number from 1 to 9999999.');

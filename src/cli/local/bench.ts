@@ -10,7 +10,10 @@ import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { dialAddress } from '../../config/address.ts';
 import { CliError, EXIT, printError } from '../output.ts';
-import { readerCredentials } from '../api/credentials.ts';
+import { fetchWaysIn } from '../diagnose/exposure.ts';
+import { sendToCluster } from '../api/admin-request.ts';
+import { operatorCredentials, readerCredentials } from '../api/credentials.ts';
+import { queryCluster } from '../api/query-cluster.ts';
 import { queryNode } from '../api/query-node.ts';
 import { judgeCluster } from '../diagnose/cluster-health.ts';
 
@@ -44,6 +47,7 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
     recipients: options.online === true ? 'online' : 'offline',
     mailboxes: options.online === true ? 0 : OFFLINE_RECIPIENTS,
     textLength: TEXT_LENGTH,
+    invitation: await invitationFor(options),
   });
   await load.prepare(() =>
     printError(`Creating ${OFFLINE_RECIPIENTS} accounts with passwords. This can take a few minutes.`),
@@ -77,6 +81,20 @@ async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promis
 
   const nodes = [...config.nodes.slice(leaderIndex), ...config.nodes.slice(0, leaderIndex)];
   return options.spread === true ? nodes : nodes.slice(0, 1);
+}
+
+/** Creates an invitation that the benchmark's accounts use up, if sign-up needs one. Returns its code. */
+async function invitationFor(options: BenchOptions): Promise<string | undefined> {
+  if ((await fetchWaysIn(options)).registration !== 'invited') return undefined;
+
+  const senders = Math.min(options.connections, options.inFlight);
+  const uses = senders + (options.online === true ? senders : OFFLINE_RECIPIENTS);
+  const request = { method: 'POST', path: '/invitations', body: { uses, days: 1, note: 'bench' } } as const;
+
+  const credentials = operatorCredentials(options);
+  const reply = await sendToCluster(await queryCluster(options, credentials), request, credentials);
+  if (!('secret' in reply) || typeof reply.secret !== 'string') throw new CliError(reply.message);
+  return reply.secret;
 }
 
 function formatResult(result: LoadResult, accountPrefix: string): string {

@@ -29,6 +29,8 @@ interface ChatLoadOptions {
   readonly mailboxes: number;
   /** The length of a message in characters; at least 40. */
   readonly textLength: number;
+  /** The code with which the accounts sign up, if the cluster needs one. */
+  readonly invitation?: string | undefined;
 }
 
 /**
@@ -79,7 +81,9 @@ export class ChatLoad {
 
     // Recipient 0 shows whether accounts need passwords. The workers share the others, from number 1 on.
     const connection = await LineConnection.open(this.#nodeAddress(0));
-    const hasPassword = (await connection.createAccount(this.#offlineRecipientName(0))) === 'with-password';
+    const hasPassword =
+      (await connection.createAccount(this.#offlineRecipientName(0), this.#options.invitation)) ===
+      'with-password';
     connection.close();
     if (hasPassword) onPasswords?.();
 
@@ -95,7 +99,7 @@ export class ChatLoad {
     if (first >= mailboxes) return;
     const connection = await LineConnection.open(this.#nodeAddress(0));
     for (let index = first; index < mailboxes; index += step)
-      await connection.createAccount(this.#offlineRecipientName(index));
+      await connection.createAccount(this.#offlineRecipientName(index), this.#options.invitation);
     connection.close();
   }
 
@@ -107,7 +111,7 @@ export class ChatLoad {
     const name = this.#accountName(sender, 't');
     const listener = this.#options.recipients === 'online' ? await this.#openOnlineRecipient(sender) : null;
     const connection = await LineConnection.open(this.#nodeAddress(sender - 1));
-    await connection.createAccount(name);
+    await connection.createAccount(name, this.#options.invitation);
 
     const { mailboxes, textLength } = this.#options;
     let serial = 0;
@@ -124,7 +128,7 @@ export class ChatLoad {
   async #openOnlineRecipient(sender: number) {
     const name = this.#accountName(sender, 'l');
     const connection = await LineConnection.open(this.#nodeAddress(sender));
-    await connection.createAccount(name);
+    await connection.createAccount(name, this.#options.invitation);
     return { name, socket: connection.release(), classify: this.#classifyPush };
   }
 
@@ -363,13 +367,14 @@ export class LineConnection {
    * Creates an account and logs in to it. It sets a password only if the cluster requires one, because
    * hashing is slow.
    */
-  async createAccount(name: string): Promise<'open' | 'with-password'> {
-    let answer = await this.request(`1|${name}`);
+  async createAccount(name: string, invitation?: string): Promise<'open' | 'with-password'> {
+    const signUp = invitation === undefined ? `1|${name}` : `register|${invitation}|${name}`;
+    let answer = await this.request(signUp);
     const needsPassword = answer.includes(NO_OPEN_ACCOUNTS);
 
     // The loop runs only if that attempt was refused for lack of a password.
     for (let attemptsLeft = needsPassword ? PASSWORD_ATTEMPTS : 0; attemptsLeft > 0; attemptsLeft -= 1) {
-      answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
+      answer = await this.request(`${signUp}|${randomBytes(16).toString('hex')}`);
       // Retry only if the node was too busy to hash the password.
       if (!answer.includes(REASON_PREFIX.unavailable)) break;
     }

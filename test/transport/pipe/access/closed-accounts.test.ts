@@ -47,6 +47,12 @@ describe('an account without a password, on a node with a secret', () => {
     expect(formerTrial('everywhere')[0].attempt(line)).toBe('ok');
   });
 
+  it('is not listed to a visitor, who may have come through a tunnel', () => {
+    const [chat] = formerTrial();
+    expect(chat.caller('nc').ask('2')).not.toBe('ok');
+    expect(formerTrial('everywhere')[0].caller('nc').ask('2')).toBe('ok');
+  });
+
   it('keeps its logins, login codes and app passwords', () => {
     const [chat, ben] = formerTrial();
     ben.must('4|ben123', `pass|${LOGIN_CODE}`);
