@@ -28,9 +28,11 @@ interface Arguments extends Omit<ViewArguments, 'message'> {
 
 /** For each method, a call or the reason why it needs none. Getters are read without arguments. */
 type Calls<Views> = {
-  readonly [Method in keyof Views]: Views[Method] extends (...args: never[]) => unknown
-    ? ((views: Views, args: Arguments) => unknown) | { readonly exempt: string }
-    : 'getter';
+  readonly [Method in keyof Views]:
+    | (Views[Method] extends (...args: never[]) => unknown
+        ? (views: Views, args: Arguments) => unknown
+        : 'getter')
+    | { readonly exempt: string };
 };
 
 const late = (): boolean => true;
@@ -164,7 +166,7 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   key: 'getter',
   contact: 'getter',
   services: 'getter',
-  hookKeys: 'getter',
+  hookKeys: { exempt: 'Only the node reads it, to list refused posts for operators.' },
   // The other fields are for the holder of the secret code.
   hook: (views) => views.hook('k1') !== null,
   roomTitle: (views, { account, room }) => views.roomTitle(account, room),
