@@ -5,6 +5,8 @@
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { FLOOR } from '../../src/chat/version-table.ts';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
+import { formatAddress } from '../../src/config/address.ts';
 import { Dialogue } from '../releases/dialogue.ts';
 import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { contentsOf } from '../releases/stored-release.ts';
@@ -67,20 +69,26 @@ describe('a node below the floor', () => {
       `GET /files/${'a'.repeat(32)}/a.gif`,
       'GET /login',
       'GET /limits',
-      'POST /limits',
     ];
     const irc = await IrcClient.connect(cluster.node('n3').irc!.port);
     onTestFinished(() => irc.drop());
     irc.send('NICK newcomer', 'USER newcomer 0 * :Newcomer');
 
     const lines = ['1|newcomer', '0|wayne123', '2', 'rooms', `hello|${'c'.repeat(32)}|1|device`];
-    const [replies, responses] = await Promise.all([
+    const [replies, responses, toOperator] = await Promise.all([
       Promise.all(lines.map(askChat)),
       Promise.all(routes.map(askHttp)),
+      requestHttp(formatAddress(cluster.node('n3').http), '/limits', {
+        method: 'POST',
+        body: {},
+        credentials: cluster.credentials,
+        timeoutMs: 60_000,
+      }),
     ]);
 
     expect(replies).toEqual(lines.map(() => expect.stringMatching(/^#q\|unavailable\|/)));
     expect(responses).toEqual(routes.map((route) => [route, 503, '1']));
+    expect([toOperator.status, toOperator.json()]).toMatchObject([503, { code: 'no-leader' }]);
     expect(irc.lines.filter((line) => / 001 /.test(line))).toEqual([]);
     expect(await (await fetch(`${siteOf(cluster, 'n3')}/metrics`)).text()).not.toMatch(
       /^conclave_pipe_commands_total\{.*\} [1-9]/m,

@@ -28,6 +28,7 @@ import { HttpGate } from '../../src/transport/http/http-gate.ts';
 import { PostSubmitter } from '../../src/transport/webhooks/post-submitter.ts';
 import { Feed } from '../../src/transport/irc/feed.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
+import { newFileSigner } from '../support/file-signer.ts';
 import { LineClient } from '../support/line-client.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
 import { takeRequestExceptions } from '../support/request-exceptions.ts';
@@ -305,6 +306,8 @@ describe('boundary values', () => {
       async () => /.*\/files\/.*/.exec(await ann.nextLine())?.[0],
     );
     expect(shown).toContain(`${name} (2 bytes)`);
-    expect(await (await fetch(`http://${httpAddress()}${path}`)).text()).toBe('hi');
+
+    const sign = await newFileSigner(await LineClient.connect(node.addresses.client), 'ann123');
+    expect(await (await fetch(`http://${httpAddress()}${sign(path)}`)).text()).toBe('hi');
   });
 });
