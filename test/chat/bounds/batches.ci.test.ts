@@ -5,6 +5,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { MAX_CHECKED_LINES } from '../../../src/chat/rules/abandoned-rooms.ts';
 import { findRoom } from '../../../src/chat/rules/rooms.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
 import { randomRuns } from '../../support/test-depth.ts';
@@ -111,7 +112,12 @@ describe('a task that takes several commands', () => {
       const rooms = ['#one', '#two', '#three'].map((room) => chat.createRoom(room));
       for (const room of rooms) for (const _ of names) chat.write(room);
 
-      for (const room of rooms.toReversed()) chat.ann({ kind: 'leave', room });
+      // A long room outlasts its last member, until an operator deletes it.
+      for (const room of rooms.toReversed()) {
+        const number = findRoom(chat.state, room)!.index;
+        chat.ann({ kind: 'leave', room });
+        if (names.length > MAX_CHECKED_LINES) expectSuccess(chat.operate({ kind: 'delete-room', number }));
+      }
       beginUpkeep(chat);
       finish(chat);
       expect(chat.state.messages.live).toBe(linesOf(chat, HALL).length);
