@@ -9,7 +9,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import { membershipIn } from './conversation.ts';
 import { isKnownTo } from './invited-addresses.ts';
-import { accountWithId, type AuditEntry, type Invitation } from './people.ts';
+import { accountWithId, type AuditEntry, type Invitation, type Person } from './people.ts';
 
 /** Revokes the invitations whose code the user has. With `room`, only those that create its guests. */
 export function revokeKnownInvitations(state: ChatState, user: AccountIndex, room?: ConversationIndex): void {
@@ -32,23 +32,49 @@ export function invitationsUsedByLeavers(state: ChatState): readonly number[] {
   const numbers = new Set<number>();
   for (const entry of auditLog.values()) {
     const invitation = entry.isSignUp === true ? invitations.get(Number(entry.subject)) : undefined;
-    if (invitation !== undefined && invitation.uses > 0 && hasLeft(state, entry, invitation))
+    if (
+      invitation !== undefined &&
+      invitation.uses > 0 &&
+      hasLeft(state, personOfSignUp(state, entry), invitation)
+    )
       numbers.add(invitation.number);
   }
   return [...numbers].sort((a, b) => a - b);
 }
 
-/** Whether the user of this sign-up has since lost the access that the invitation gives. */
-function hasLeft(state: ChatState, { by, atMs }: AuditEntry, invitation: Invitation): boolean {
+/** At the switch to version 13, revokes the invitations of earlier leavers, and prepares for later ones. */
+export function migrateUsedInvitations(state: ChatState): void {
+  const { auditLog, invitations, persons } = state.people;
+
+  // Version 8 recorded a sign-up only in the audit log. Of several under one name, the last is the account's.
+  for (const entry of auditLog.ascending().toReversed()) {
+    const person = entry.isSignUp === true ? personOfSignUp(state, entry) : undefined;
+    if (person?.usedInvitation === 0) persons.set({ ...person, usedInvitation: Number(entry.subject) });
+  }
+
+  // The audit log has only the latest sign-ups, so the accounts are searched too.
+  for (const number of invitationsUsedByLeavers(state)) invitations.delete(number);
+  for (const person of persons.values()) {
+    const invitation = invitations.get(person.usedInvitation);
+    if (invitation !== undefined && hasLeft(state, person, invitation)) invitations.delete(invitation.number);
+  }
+}
+
+/** The user who signed up; undefined if their account was deleted. */
+function personOfSignUp(state: ChatState, { by, atMs }: AuditEntry): Person | undefined {
   const account = accountWithId(state, idOfName(by));
-  if (account === undefined) return true;
+  const person = account && state.people.personOf(account.index);
 
   // A newer account with the same name is another one.
-  const person = state.people.personOf(account.index);
-  if (person.createdMs > atMs || person.ban !== null) return true;
+  return person !== undefined && person.createdMs <= atMs ? person : undefined;
+}
+
+/** Whether the user is deleted, or has otherwise lost the access that the invitation gives. */
+function hasLeft(state: ChatState, person: Person | undefined, invitation: Invitation): boolean {
+  if (person === undefined || person.ban !== null) return true;
   if (invitation.guestRoom === undefined) return person.isGuest;
 
   const room = state.conversations.table.get(invitation.guestRoom);
-  const status = room?.kind === 'room' ? membershipIn(state, room, account.index)?.kind : undefined;
+  const status = room?.kind === 'room' ? membershipIn(state, room, person.account)?.kind : undefined;
   return status === 'barred' || status === 'banned';
 }

@@ -15,7 +15,7 @@ import { refusesWhenFull, type WhenFull } from '../when-full.ts';
 import { LOGIN_DAYS } from '../login-lifetime.ts';
 import { SECOND_FACTOR } from '../second-factors.ts';
 import { NEVER } from '../later.ts';
-import { invitationsUsedByLeavers } from '../leavers-invitations.ts';
+import { migrateUsedInvitations } from '../leavers-invitations.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -53,8 +53,7 @@ function migrate(state: ChatState, version: number): void {
   const begins = (featureVersion: number): boolean =>
     state.rules < featureVersion && featureVersion <= version;
 
-  if (begins(VERSION_WITH.leaversInvitations))
-    for (const number of invitationsUsedByLeavers(state)) state.people.invitations.delete(number);
+  if (begins(VERSION_WITH.leaversInvitations)) migrateUsedInvitations(state);
 
   if (begins(VERSION_WITH.moreClients) && state.limits.clientsPerAccount === FORMER_CLIENTS_PER_ACCOUNT)
     state.limits = { ...state.limits, clientsPerAccount: CLIENTS_PER_ACCOUNT };

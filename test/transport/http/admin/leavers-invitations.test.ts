@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { dueRevocations } from '../../../../src/transport/leavers-invitations.ts';
-import { deleteAccount } from '../../../chat/harness.ts';
+import { checkedLogin, deleteAccount } from '../../../chat/harness.ts';
 import { operatedChat } from './operated-chat.ts';
 
 const NEW = VERSION_WITH.leaversInvitations;
@@ -15,9 +15,12 @@ const OLD = NEW - 1;
 const KEYS = { member: 'a'.repeat(32), guest: 'b'.repeat(32), other: 'c'.repeat(32) };
 type Link = keyof typeof KEYS;
 
-/** Ann administers, and owns #acme and #side. Lee, the guest gus and kim used the invitations 1, 2 and 3. */
-function team(rules: number) {
-  const operated = operatedChat(rules);
+/**
+ * Ann administers, and owns #acme and #side. Lee, the guest gus and kim used the invitations 1, 2 and 3.
+ * Lee signed up under `firstRules`.
+ */
+function team(rules: number, firstRules = rules) {
+  const operated = operatedChat(firstRules);
   const { chat, operate } = operated;
   const ann = chat.createUser('ann', undefined, 'hash');
   for (const room of ['#acme', '#side'])
@@ -40,9 +43,15 @@ function team(rules: number) {
     operate({ kind: 'invite', key: KEYS[link], uses: 20, forMs: 1e9, note: '', ...room });
     return register(link, name).connection;
   };
+  const lee = invite('member', 'lee');
+  if (firstRules < rules) {
+    chat.machine.behaviourChanged(rules);
+    // Deleting the account needs a sign-in that the rules have recorded.
+    chat.do(lee, checkedLogin(chat, 'lee123', true));
+  }
   const users = {
     ann,
-    lee: invite('member', 'lee'),
+    lee,
     gus: invite('guest', 'gus'),
     kim: invite('other', 'kim'),
   };
@@ -95,6 +104,12 @@ const WAYS_OUT: readonly [string, readonly Link[], (team: Team) => unknown][] = 
 describe.each(WAYS_OUT)('after %s, the revoked links are %j', (_way, links, shutOut) => {
   it('at once under the new rules', () => {
     const chat = team(NEW);
+    shutOut(chat);
+    expect(chat.revokedLinks()).toEqual(links);
+  });
+
+  it('at once under the new rules, also after a sign-up that only the audit log has recorded', () => {
+    const chat = team(NEW, VERSION_WITH.teamInvitations);
     shutOut(chat);
     expect(chat.revokedLinks()).toEqual(links);
   });
