@@ -87,3 +87,45 @@ describe('several files in one message', () => {
     expect(ask(`files|#hall|${FRESH}|`)).toMatch(/^ok/);
   });
 });
+
+describe.each(['file|ben|ID|', 'answer|2|ID|', 'files|ben|ID|', 'picture|ID'])('the request %s', (line) => {
+  /** Ann has sent her only upload with `sending`, several days ago. */
+  function afterSending(sending: string) {
+    const files: FileService = {
+      site: null,
+      makeKey: () => 'key',
+      issueUploadTicket: () => undefined,
+      ensureReplicated: (id, account, done) =>
+        done(isUnsent ? { ...IMAGE, id, account, clusterMs: NOW_MS } : null),
+    };
+    const chat = new PipeHarness({}, {}, RULES, undefined, [], { files });
+    chat.cluster.timeMs = NOW_MS;
+    const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
+    const ask = (user: typeof ann, request: string) =>
+      [...user.send(`#t|${request.replace('ID', FRESH)}`), ...user.send()].findLast((it) =>
+        it.startsWith('#t|'),
+      );
+
+    let isUnsent = true;
+    ann.send('create|#hall|invited', '3|#hall|hello');
+    expect(ask(ann, sending)).toMatch(/^#t\|ok/);
+    isUnsent = false;
+    chat.cluster.timeMs += 3 * SPENT_FOR_MS;
+    return { ann, ben, ask };
+  }
+
+  it.each([
+    ['file|#hall|ID|', 'delete|3'],
+    ['picture|ID', 'picture|'],
+  ])("does not show whether another user's %s still exists", (sending, deletion) => {
+    const { ann, ben, ask } = afterSending(sending);
+    const before = ask(ben, line);
+    expect(ask(ann, deletion)).toMatch(/^#t\|ok/);
+    expect([before, ask(ben, line)]).toEqual([expect.stringMatching(/^#t\|not-found/), before]);
+  });
+
+  it('tells the sender of an old file that it was sent', () => {
+    const { ann, ask } = afterSending('file|#hall|ID|');
+    expect(ask(ann, line)).toContain('was sent already');
+  });
+});
