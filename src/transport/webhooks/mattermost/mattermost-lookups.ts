@@ -48,11 +48,14 @@ async function findChannel(
   const includesArchived = typeof flag === 'string' && ['true', '1'].includes(flag.toLowerCase());
 
   const room = await services.rooms.find(sender, pathOf(sender).channel, teamName);
-  if (room === undefined || (room.isArchived && !includesArchived))
+  if (room === undefined || (room.isArchived && !includesArchived)) {
+    // A script stops here, so the post for which it needs the ID is lost.
+    await services.refusals.report(sender);
     throw new HookError(
       'no-channel',
       'This webhook does not post to that room. Send the name of one of its rooms that is not archived.',
     );
+  }
 
   return {
     id: mattermostId('channel', room.index),

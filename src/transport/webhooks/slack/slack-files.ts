@@ -60,6 +60,11 @@ export async function getUploadUrl(services: HookServices, sender: Sender, args:
  * Slack. The files then stay unsent until a post names them (`webhook-file-links.ts`).
  */
 export async function completeUpload(services: HookServices, sender: Sender, args: Fields): Promise<object> {
+  // The validation refuses a list of rooms, and so the post is lost.
+  const { channels } = args;
+  const isList = Array.isArray(channels) || (typeof channels === 'string' && channels.includes(','));
+  if (isList) await services.refusals.report(sender);
+
   const { files, initial_comment: comment, blocks, ...place } = validated(COMPLETION, args);
   const titleById = new Map(files.map(({ id, title }) => [id, title]));
   const uploads = await services.uploads.find(sender, [...titleById.keys()]);
@@ -70,6 +75,7 @@ export async function completeUpload(services: HookServices, sender: Sender, arg
   const channel = [place.channel_id, place.channels, place.channel].find((it) => it.trim() !== '');
   if (channel === undefined) {
     const hasMessage = comment !== '' || Array.isArray(blocks) || thread !== undefined;
+    if (hasMessage) await services.refusals.report(sender);
     return { files: described, ...(hasMessage && NOT_POSTED_WARNING) };
   }
 
