@@ -11,7 +11,7 @@ import { randomBytes } from 'node:crypto';
 import type { Client4 } from '@mattermost/client';
 import type { ConversationsListResponse, WebClient } from '@slack/web-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseFileText } from '../../src/chat/text/file-address.ts';
+import { carriedFiles, parseFileText } from '../../src/chat/text/file-address.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { conclave } from '../support/conclave.ts';
 import { newFileSigner, type FileSigner } from '../support/file-signer.ts';
@@ -159,7 +159,7 @@ describe("Slack's client", () => {
     expect([(await download(first)).equals(report), await download(second)]).toEqual([true, log]);
   });
 
-  it('gets a link posted when it repeats the completion of an upload', async () => {
+  it('passes the file on when it repeats the completion of an upload', async () => {
     const { upload_url: url, file_id: id } = await slack().files.getUploadURLExternal({
       filename: 'a.txt',
       length: 3,
@@ -175,7 +175,7 @@ describe("Slack's client", () => {
     // The file can be attached only once, so the second completion posts its address as a text.
     for (const node of ['n3', 'n1'])
       await slack(CODE, node).files.completeUploadExternal({ files, channel_id: 'ops' });
-    expect(await lastLine('#ops')).toMatch(new RegExp(`/files/${id}/a.txt$`));
+    expect(carriedFiles(await lastLine('#ops').then((line) => line.split('|').at(-1)!))).toEqual([id]);
 
     await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toThrow('file_not_found');
   });
@@ -219,7 +219,7 @@ describe('an upload without a channel', () => {
     expect(await (await fetch(sign(permalink))).text()).toBe('shown.txt');
   });
 
-  it('takes the place of a link without a label, and is a link when the post is repeated', async () => {
+  it('takes the place of a link without a label, and is passed on when the post is repeated', async () => {
     const [one, two] = [await uploadPrivately('a_b (1).txt'), await uploadPrivately('two.txt')];
     const message = { channel: 'dev', text: `results<${one.permalink}| ><${two.permalink}| >` };
 
@@ -229,7 +229,7 @@ describe('an upload without a channel', () => {
     expect((await Promise.all(lines.map(download))).map(String)).toEqual(['a_b (1).txt', 'two.txt']);
 
     await slack(CODE, 'n3').chat.postMessage(message);
-    expect(await lastLine('#dev')).toContain(two.permalink);
+    expect(await lastLine('#dev')).toContain(`/files/${two.id}/two.txt?bytes=7&type=text/plain`);
   });
 
   it('is attached to a post to /hooks/ whose blocks name it, in their order', async () => {

@@ -5,6 +5,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DAY_MS } from '../../src/base/units.ts';
 import { messageId } from '../../src/chat/ids.ts';
 import {
   addressedFiles,
@@ -12,8 +13,10 @@ import {
   formatFileAddress,
   fileUrlPath,
   withPlainLinks,
+  type FileAddress,
 } from '../../src/chat/text/file-address.ts';
 import { MAX_PART_BYTES } from '../../src/chat/text/split-text.ts';
+import { REFUSAL_NOTICE } from '../../src/chat/views/refusal-notices.ts';
 import { partsOf } from '../../src/transport/pipe/files.ts';
 import { hookKeyOf } from '../../src/transport/pipe/secret-hashes.ts';
 import { FileChat, fileNumbered } from '../chat/privacy/downloads/file-chat.ts';
@@ -193,33 +196,115 @@ describe("a webhook's long post", () => {
   });
 });
 
-describe("a webhook's post", () => {
-  it("passes on its own bot's file", async () => {
-    const { chat } = withFile();
-    const file = chat.upload();
-    chat.send(
-      'ann',
-      `hook|#payroll|feed|${CODE}`,
-      'create|#hall|invited',
-      'add|#hall|cleo',
-      `hook|#hall|feed|${CODE}`,
-    );
+/** The webhook has the rooms #payroll and #hall, where cleo is, and has posted a file to the first. */
+function withPostedFile() {
+  const { chat, textOf } = withFile();
+  const file = chat.upload();
+  chat.send(
+    'ann',
+    `hook|#payroll|feed|${CODE}`,
+    'create|#hall|invited',
+    'add|#hall|cleo',
+    `hook|#hall|feed|${CODE}`,
+  );
 
-    const account = chat.machine.integrations().hook(hookKeyOf(CODE))!.bot.index;
-    const ticket = { account, clusterMs: chat.machine.files().ticketClusterMs };
-    const parts = partsOf('', [{ ...file, checksum: 'sum' }]);
-    chat.harness.n1.service.nodeCommands.submit(
-      { kind: 'post', key: hookKeyOf(CODE), text: '', parts, ticket },
-      () => undefined,
-    );
-    chat.settle();
-    expect((await chat.download('cleo', file)).status).toBe(404);
+  const account = chat.machine.integrations().hook(hookKeyOf(CODE))!.bot.index;
+  const ticket = { account, clusterMs: chat.machine.files().ticketClusterMs };
+  const parts = partsOf('', [{ ...file, checksum: 'sum' }]);
+  chat.harness.n1.service.nodeCommands.submit(
+    { kind: 'post', key: hookKeyOf(CODE), text: '', parts, ticket },
+    () => undefined,
+  );
+  chat.settle();
+  return { chat, file, textOf };
+}
 
-    await chat.callWebhook(CODE, '/api/chat.postMessage', {
-      channel: '#hall',
-      text: formatFileAddress(file),
+describe("a webhook's own file, which it has posted to #payroll", () => {
+  const permalinkOf = (file: FileAddress): string => `https://chat.example${fileUrlPath(file)}`;
+  const SLACK_WAYS: [string, (file: FileAddress) => object][] = [
+    ['its address', (file) => ({ text: formatFileAddress(file) })],
+    ['its permalink', (file) => ({ text: `see ${permalinkOf(file)} today` })],
+    ['a link without a label', (file) => ({ text: `results<${permalinkOf(file)}| >` })],
+    ['slack_file', ({ id }) => ({ blocks: [{ type: 'image', alt_text: 'pay', slack_file: { id } }] })],
+  ];
+
+  describe.each(SLACK_WAYS)('opens in #hall through %s', (_way, contentOf) => {
+    it.each([0, 3])('in a post after %d days, and after an edit', async (days) => {
+      const { chat, file, textOf } = withPostedFile();
+      expect((await chat.download('cleo', file)).status).toBe(404);
+
+      // The next file that is sent makes the chat forget the uploads of earlier days.
+      chat.harness.cluster.timeMs += days * DAY_MS;
+      chat.send('ann', '3|#payroll|later');
+      expect(chat.send('ann', `file|#payroll|${chat.upload().id}|`)).toBe(true);
+
+      const content = { channel: '#hall', ...contentOf(file) };
+      const { ts } = await chat.callWebhook(CODE, '/api/chat.postMessage', content);
+      const post = chat.lastId;
+      expect((await chat.download('cleo', file, post)).status).toBe(200);
+
+      await chat.callWebhook(CODE, '/api/chat.update', { ts, markdown_text: 'new', ...content });
+      expect(textOf('cleo', post)).toMatch(/^new/);
+      expect(carriedFiles(textOf('cleo', post)!)).toEqual([file.id]);
     });
+  });
+
+  it.each([
+    ['/api/v4/posts', (id: string) => ({ channel_id: 'hall', file_ids: [id] })],
+    ['/api/files.completeUploadExternal', (id: string) => ({ channel_id: 'hall', files: [{ id }] })],
+  ])('opens in #hall through the list of files at %s', async (url, bodyOf) => {
+    const { chat, file } = withPostedFile();
+    await chat.callWebhook(CODE, url, bodyOf(file.id));
     expect((await chat.download('cleo', file, chat.lastId)).status).toBe(200);
+  });
+
+  it("does not replace a post's text in an edit that has no text", async () => {
+    const { chat, file, textOf } = withPostedFile();
+    const { ts } = await chat.callWebhook(CODE, '/api/chat.postMessage', { channel: '#hall', text: 'old' });
+    const reply = await chat.callWebhook(CODE, '/api/chat.update', { ts, file_ids: [file.id] });
+    expect([reply['error'], textOf('cleo')]).toEqual(['no_text', 'old']);
+  });
+
+  it.each(SLACK_WAYS)("is the only one that opens through %s, unlike ann's", async (_way, contentOf) => {
+    const { chat } = withPostedFile();
+    const anns = fileNumbered(1);
+    const reply = await chat.callWebhook(CODE, '/api/chat.postMessage', {
+      channel: '#hall',
+      ...contentOf(anns),
+    });
+    expect([reply['ok'], (await chat.download('cleo', anns, chat.lastId)).status]).toEqual([true, 404]);
+  });
+});
+
+describe('a refusal that loses a post before it reaches the chat', () => {
+  const COMPLETE = '/api/files.completeUploadExternal';
+  const files = [{ id: fileNumbered(2).id }];
+
+  async function noticesAfter(request: (chat: FileChat) => Promise<unknown>): Promise<number> {
+    const { chat, textOf } = withPostedFile();
+    chat.send('ann', 'room|#hall|writes|nobody');
+    await request(chat);
+    return textOf('ann') === REFUSAL_NOTICE ? 1 : 0;
+  }
+
+  it.each([
+    ['/name/acme/channels/name/nowhere', 1],
+    ['/abc/channels/name/nowhere', 1],
+    ['/name/acme/channels/name/hall', 1],
+    ['/name/acme/channels/name/hall?include_deleted=true', 0],
+    ['/name/acme/channels/name/payroll', 0],
+  ])("in Mattermost's lookup %s causes %d notices", async (path, count) => {
+    expect(await noticesAfter((chat) => chat.callWebhook(CODE, `/api/v4/teams${path}`))).toBe(count);
+  });
+
+  it.each([
+    [{ channels: 'payroll,hall' }, 1],
+    [{ channels: ['payroll'] }, 1],
+    [{ initial_comment: 'for nobody' }, 1],
+    [{ channels: 'payroll' }, 0],
+    [{}, 0],
+  ])('in the completion of an upload with %j causes %d notices', async (args, count) => {
+    expect(await noticesAfter((chat) => chat.callWebhook(CODE, COMPLETE, { files, ...args }))).toBe(count);
   });
 });
 

@@ -6,6 +6,7 @@
  */
 
 import { NO_MESSAGE, type MessageId } from '../ids.ts';
+import { MAX_CARRIED_FILES } from '../text/file-address.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import { memberOf } from './conversation.ts';
@@ -76,4 +77,17 @@ export function setLaterParts(
   setMetadata(state, {
     metadata: { ...metadata, laterParts: laterParts.length === 0 ? undefined : laterParts },
   });
+}
+
+/**
+ * Whether the file is attached to the post, which has one line for each file. A file that was sent to its
+ * room just after it may pass for one of them.
+ */
+export function isFileOfPost(state: ChatState, first: MessageId, fileId: string): boolean {
+  const { files, messages, messageMetadata } = state;
+  const line = files.messageWith(fileId);
+  if (line === undefined || !messageMetadata.get(first)?.file) return false;
+
+  const isNear = line >= first && line < first + MAX_CARRIED_FILES;
+  return isNear && messages.lineHead(line)?.conversation === messages.lineHead(first)?.conversation;
 }

@@ -58,18 +58,20 @@ export async function withNamedUploads(
   for (const { id } of files) ids.delete(id);
   if (ids.size === 0) return { text, files };
 
-  // A file that was sent before, as in a retry, can only be a link. The poster adds one if the text has none.
+  // The poster passes on a file that was sent before, as for another room or in a retry. If the text links to
+  // more of those than a message can carry, the rest stay plain links.
   const found = await uploads.findOwn(sender, ids);
   const named = found.filter((file) => isUnsent(file) || !linked.has(file.id));
   if (files.length + named.length > MAX_FILES)
     throw new HookError('invalid', `Nothing was posted: name ${MAX_FILES} uploads at most.`);
 
-  const replaced = named.filter(({ id }) => invisible.has(id));
-  return { text: withoutLinksTo(replaced, text), files: [...files, ...named] };
+  const all = [...files, ...named, ...found.filter((file) => !named.includes(file))].slice(0, MAX_FILES);
+  const replaced = all.filter(({ id }) => ids.has(id) && invisible.has(id));
+  return { text: withoutLinksTo(replaced, text), files: all };
 }
 
 /**
- * Returns an edit's text, and the files that it names invisibly. Refuses an edit that names an unsent upload,
+ * Returns an edit's text, and the sent files that it names. Refuses an edit that names an unsent upload,
  * because it cannot attach one.
  * @param listedIds the request's list of files, which may repeat those that the post has.
  */
@@ -78,14 +80,15 @@ export async function contentOfEdit(
   sender: Sender,
   { text, messages }: Omit<Draft, 'files'>,
   listedIds: readonly string[],
-): Promise<{ readonly text: string; readonly invisibleFiles: readonly PostedFile[] }> {
+): Promise<Pick<Draft, 'text' | 'files'> & { readonly invisibleFiles: readonly PostedFile[] }> {
   const invisible = await asStep(() => invisibleIdsIn(messages));
   const ids = new Set([...listedIds, ...invisible, ...idsIn(text, FILE_PATH)]);
   const files = await uploads.findOwn(sender, ids);
   if (files.some(isUnsent))
     throw new HookError('invalid', 'Nothing was changed: an edit cannot add a file. Send it in a new post.');
 
-  return { text, invisibleFiles: files.filter(({ id }) => invisible.has(id)) };
+  const carried = files.slice(0, MAX_FILES);
+  return { text, files: carried, invisibleFiles: carried.filter(({ id }) => invisible.has(id)) };
 }
 
 const idsIn = (text: string, pattern: RegExp): readonly string[] =>

@@ -10,7 +10,7 @@ export const STUB_HOOK: HookView = {
   posts: {
     admits: () => true,
     findPending: () => undefined,
-    beginsWithFile: () => false,
+    hasFile: () => false,
     findEditable: () => undefined,
     *lastRefusalNotice() {
       yield;

@@ -18,6 +18,16 @@ import { statusWith } from '../http/stub-status.ts';
 const LIMITS = { file: 0, ofSender: 2 ** 20, inAll: 2 ** 20 };
 const CODE = 'a-code-that-nobody-guesses';
 const FILE = { id: 'f'.repeat(32), name: 'a.csv', type: 'text/csv', bytes: 1 };
+const FILE_VIEWS = {
+  limits: LIMITS,
+  uploadKey: 'a',
+  sentBy: () => FILE,
+  isSentBy: () => true,
+  *read(view: () => unknown) {
+    yield;
+    return view();
+  },
+};
 const FIRST_ROOM = STUB_HOOK.firstRoom;
 const OTHER_ROOM = conversationIndex(9);
 
@@ -58,7 +68,7 @@ function createNode(hook: HookView | null, current = hook) {
           done('done');
         },
       },
-      files: { views: () => ({ sentBy: () => FILE, limits: LIMITS, uploadKey: 'a' }) } as never,
+      files: { views: () => FILE_VIEWS } as never,
     },
   });
   // The sockets of injected requests lack this method.

@@ -18,6 +18,12 @@ import { PostingChat } from '../../chat/conversations/posting-chat.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 const KEY = hookKeyOf(CODE);
+const REQUEST = {
+  raw: { headers: {}, socket: {} },
+  headers: {},
+  protocol: 'https',
+  host: 'a.example',
+} as FastifyRequest;
 
 /** A text that is split into this many parts. Each begins with its number. */
 const textOf = (partCount: number): string =>
@@ -59,7 +65,7 @@ class Node {
   }
 
   get sender() {
-    return { ...this.chat.machine.integrations().hook(KEY)!, key: KEY, request: {} as FastifyRequest };
+    return { ...this.chat.machine.integrations().hook(KEY)!, key: KEY, request: REQUEST };
   }
 
   post(text: string, fields: Partial<Post> = {}) {
@@ -260,6 +266,7 @@ it('an edit adds no link to a file that the post already shows', async () => {
   await node.post('without a file');
 
   const text = `new https://a.example${path}`;
-  for (const { id } of node.chat.notices) await node.edit({ id, text, invisibleFiles: [file] });
-  expect(node.chat.texts).toEqual([`new ${path}`, text]);
+  for (const { id } of node.chat.notices)
+    await node.edit({ id, text, files: [file], invisibleFiles: [file] });
+  expect(node.chat.texts).toEqual([`new ${path}`, `new\nhttps://a.example${path}`]);
 });

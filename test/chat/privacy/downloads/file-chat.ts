@@ -189,9 +189,11 @@ export class FileChat {
     return file;
   }
 
-  async callWebhook(code: string, url: string, payload: object): Promise<Record<string, unknown>> {
+  /** Without a payload, the request is a GET. */
+  async callWebhook(code: string, url: string, payload?: object): Promise<Record<string, unknown>> {
     const headers = { authorization: `Bearer ${code}` };
-    return (await this.#withDisk(this.#app.inject({ method: 'POST', url, headers, payload }))).json();
+    const body = payload === undefined ? {} : ({ method: 'POST', payload } as const);
+    return (await this.#withDisk(this.#app.inject({ url, headers, ...body }))).json();
   }
 
   /** Requests a file with the key of the user's newest device. The response has no date. */
