@@ -1,7 +1,8 @@
 /*
  * Closes "open" accounts, which have no password, on a node with a secret. The rules let anybody log in to
  * such an account, read its mailbox and delete it. A trial may have left some behind, so the node refuses
- * those requests unless `openAccounts` is `everywhere`. Existing logins and app passwords stay valid.
+ * those requests unless `openAccounts` is `everywhere`. Existing logins, app passwords and emailed password
+ * links stay valid.
  */
 
 import { oneLine, type Reply } from '../../chat/protocol/replies.ts';
@@ -26,19 +27,30 @@ export function mayUseClosedAccount(service: PipeService, pending: PendingReques
 
 export function refuseClosedAccount(service: PipeService, pending: PendingRequest): Reply | null {
   const id = unprovenAccountId(service, pending);
-  if (id === null || service.context.views.credentialById(id)?.passwordHash !== null) return null;
+  return id === null ? null : refuseIfClosed(service, pending, id);
+}
+
+/** The refusal if this account is closed to the request's connection, whatever the request proves. */
+export function refuseIfClosed({ context }: PipeService, pending: PendingRequest, id: string): Reply | null {
+  if (!isRestricted(context.options, pending) || context.views.credentialById(id)?.passwordHash !== null)
+    return null;
   return oneLine('denied', inBrackets(refusalText('account-closed')));
 }
 
-/** The ID of the account that the request would use without a login or app password; else null. */
+const isRestricted = (options: PipeOptions, { connection }: PendingRequest): boolean =>
+  closesOpenAccounts(options) && connection.listener.isInternal !== true;
+
+/** The ID of the account that the request would use without a login, app password or link; else null. */
 function unprovenAccountId({ context, passwords }: PipeService, pending: PendingRequest): string | null {
   const { request, connection } = pending;
-  if (!closesOpenAccounts(context.options) || connection.listener.isInternal === true) return null;
+  if (!isRestricted(context.options, pending)) return null;
 
   switch (request.kind) {
     // `attach` is the login of an IRC client. With a prefix such as `otp`, no app password is tried.
     case 'login':
     case 'attach': {
+      if (request.kind === 'login' && passwords.resetFor(request.id, request.password) !== null) return null;
+
       const hasPrefix = 'factor' in factorFieldOf(context, pending);
       return !hasPrefix && passwords.appKeyFor(request.id, request.password) !== null ? null : request.id;
     }

@@ -2,7 +2,7 @@
  * Tries every way into an account without a password, which a trial has left on a node that now has a secret.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { PipeOptions } from '../../../../src/transport/pipe/pipe-context.ts';
 import { SimulatedIrcClient } from '../../irc/simulated-irc-client.ts';
 import { PipeHarness } from '../pipe-harness.ts';
@@ -65,6 +65,50 @@ describe('an account without a password, on a node with a secret', () => {
     const [chat, ben] = formerTrial();
     ben.must('password||plum-harbour-7');
     expect(chat.attempt('0|ben123|plum-harbour-7')).toBe('ok');
+  });
+
+  describe('with an emailed password link', () => {
+    async function withLink(): Promise<readonly [GuardedChat, string]> {
+      const [chat] = formerTrial();
+      chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
+      return [chat, await chat.emailedTicket(undefined, 'ben@example.com')];
+    }
+
+    it('opens only by choosing a password', async () => {
+      const [chat, ticket] = await withLink();
+      expect(chat.attempt(`0|ben123|${ticket}`)).toBe('choose-password');
+      expect(chat.attempt(`4|ben123`)).toBe('account-closed');
+
+      expect(chat.attempt(`0|ben123|${ticket}|plum-harbour-7`)).toBe('ok');
+      expect(chat.attempt('0|ben123|plum-harbour-7')).toBe('ok');
+    });
+
+    it("stays closed to another account's ticket", async () => {
+      const [chat] = formerTrial();
+      expect(chat.attempt(`0|ben123|${await chat.emailedTicket()}|plum-harbour-7`)).toBe('account-closed');
+    });
+
+    it('stays closed on IRC, which has no password reset', async () => {
+      const [chat, ticket] = await withLink();
+      const client = new SimulatedIrcClient(chat.base.harness);
+      client.temporaryAccounts = 'refused';
+      for (const line of [`PASS ${ticket}`, 'NICK ben', 'USER ben 0 * :ben']) {
+        client.send(line);
+        for (let turns = 0; turns < 20; turns += 1) client.turn();
+      }
+
+      expect(client.received).toContain('this account has no password');
+      expect(client.session.person).toBeNull();
+    });
+
+    it.each([0, 1, 2])('stays closed if the ticket expires after %i checks', async (checks) => {
+      const [chat, ticket] = await withLink();
+      const payload = chat.base.accountMail.verifyResetTicket(ticket);
+      const verify = vi.spyOn(chat.base.accountMail, 'verifyResetTicket');
+      verify.mockImplementation(() => (verify.mock.calls.length <= checks ? payload : null));
+
+      expect(chat.attempt(`0|ben123|${ticket}|plum-harbour-7`)).toBe('account-closed');
+    });
   });
 
   it('is refused although the node had not applied its creation when the request arrived', () => {
