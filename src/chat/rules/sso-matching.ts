@@ -8,7 +8,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { addressedTo } from '../state/invited-addresses.ts';
 import { providerOf } from '../state/login-and-mail.ts';
 // oxlint-disable-next-line no-restricted-imports -- the user has no account yet
-import { findAccount, mailKey, type Person } from '../state/people.ts';
+import { findAccount, mailKey, type Invitation, type Person } from '../state/people.ts';
 import { awaitsLink, formerIssuerOf, isFoundByAddress, isLinked } from '../state/sso-links.ts';
 import { refuse, type Decision } from './command.ts';
 import { isValidInvitation } from './new-accounts.ts';
@@ -75,14 +75,17 @@ export function refuseUnchosenUser(
   nowMs: number,
 ): Decision<never> | null {
   if (providerOf(state)?.only !== '') return null;
+  return admittingInvitation(state, mail, nowMs) === undefined ? refuse('sso-creates-none', '') : null;
+}
 
+/** The oldest open invitation that admits this verified address as a member. */
+export function admittingInvitation(state: ChatState, mail: string, nowMs: number): Invitation | undefined {
   const { registration, invitations } = state.people;
-  const isInvited =
-    registration !== 'closed' &&
-    addressedTo(invitations.values(), mail).some(
-      (it) => it.guestRoom === undefined && isValidInvitation(state, it, nowMs),
-    );
-  return isInvited ? null : refuse('sso-creates-none', '');
+  if (registration === 'closed') return undefined;
+
+  return addressedTo(invitations.ascending(), mail).find(
+    (it) => it.guestRoom === undefined && isValidInvitation(state, it, nowMs),
+  );
 }
 
 export function refuseIfAnyBanned(people: readonly Person[]): Decision<never> | null {

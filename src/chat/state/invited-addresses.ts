@@ -79,6 +79,17 @@ export function inviteeFields({ rules }: ChatState, used: Invitation): Partial<P
   return { usedInvitation: used.number, invitedAs: isForOnePerson(used) ? checksumOf(address) : 0 };
 }
 
+/**
+ * What a new account of single sign-on records of its invitation. The provider has verified the address, so
+ * it identifies all invitations that were sent to the user, including shared ones.
+ */
+export const verifiedInviteeFields = (
+  { rules }: ChatState,
+  used: Invitation,
+  mail: string,
+): Partial<Person> =>
+  rules < VERSION_WITH.leaversInvitations ? {} : { usedInvitation: used.number, invitedAs: checksumOf(mail) };
+
 /** Whether a banned user signed up with an invitation for this address. */
 export const isBannedInvitee = ({ people }: ChatState, mail: string): boolean =>
   people.bannedInvitees.count(checksumOf(mail)) > 0;

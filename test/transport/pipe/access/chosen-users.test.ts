@@ -55,3 +55,28 @@ describe.each([12, VERSION_WITH.chosenUsers])('single sign-on without a claim at
     expect(chat.attempt('vouch|kim|new')).toBe(REFUSED);
   });
 });
+
+describe('a user whom a shared invitation has admitted through single sign-on', () => {
+  function admitKim(version: number) {
+    start(version);
+    for (const key of ['a', 'b']) {
+      const to = `kim@example.com,${key}@example.com,${key}2@example.com`;
+      chat.operate({ kind: 'invite', key: key.repeat(32), uses: 3, forMs: DAY_MS, note: '', to });
+    }
+    return chat.caller().must('vouch|kim|new');
+  }
+
+  it('cannot return by any invitation after changing her address and being deleted', () => {
+    const kim = admitKim(VERSION_WITH.leaversInvitations);
+    chat.operate({ kind: 'address', name: 'kim', mail: 'private@example.com' });
+    kim.must('5|kim123');
+
+    expect(chat.attempt('vouch|kim|new')).toBe(REFUSED);
+    expect(chat.machine.people().invitations).toEqual([]);
+  });
+
+  it('has no record of it at version 12, whose rules are released', () => {
+    admitKim(12);
+    expect(chat.machine.people().byName('kim')).toMatchObject({ usedInvitation: 0, invitedAs: 0 });
+  });
+});
