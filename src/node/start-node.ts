@@ -381,7 +381,7 @@ function openFolderHelpers(
 }
 
 function openPlainPorts(
-  { ownConfig, resources }: Startup,
+  { ownConfig, resources, alarms }: Startup,
   config: ClusterConfig,
   { node }: Replication,
 ): PlainPorts {
@@ -390,7 +390,7 @@ function openPlainPorts(
     config.nodes.some(hasTlsPort) ? knownMembers(node.status().members, config) : [],
   );
   resources.push(machines);
-  return new PlainPorts(ownConfig, config, machines);
+  return new PlainPorts(ownConfig, config, machines, (sender) => alarms.plainRequestRefused(sender));
 }
 
 /** Returns the lookups of the nodes' URLs for browsers, which change with the members and the settings. */

@@ -27,12 +27,20 @@ export class PlainPorts {
   readonly #machines: Pick<Networks, 'has'>;
   readonly #pipeProxies: Networks;
   readonly #httpProxies: Networks;
+  readonly #onRefusal: (sender: string) => void;
 
   /**
    * @param config the settings in force, which may change.
    * @param machines the IP addresses of the cluster's machines.
+   * @param onRefusal gets the IP address of each sender that `reportRefusal` names.
    */
-  constructor(self: NodeConfig, config: ClusterConfig, machines: Pick<Networks, 'has'>) {
+  constructor(
+    self: NodeConfig,
+    config: ClusterConfig,
+    machines: Pick<Networks, 'has'>,
+    onRefusal: (sender: string) => void,
+  ) {
+    this.#onRefusal = onRefusal;
     this.#self = self;
     this.#config = config;
     this.#machines = machines;
@@ -56,6 +64,11 @@ export class PlainPorts {
   /** Whether an unencrypted connection to the `http` port may use only the routes for monitoring. */
   restrictsHttp(ends: Ends): boolean {
     return hasTlsPort(this.#self) && !this.#isInCluster(ends) && !this.#httpProxies.has(remoteOf(ends));
+  }
+
+  /** Warns the operator of a refused HTTP request, because nobody may read the replies to a webhook. */
+  reportRefusal(ends: Ends): void {
+    if (ends.remoteAddress !== undefined) this.#onRefusal(remoteOf(ends));
   }
 
   /**

@@ -116,6 +116,18 @@ describe.runIf(hasNamespaces())('the plain ports of a node with TLS ports', () =
     expect(await request(stranger, line)).toMatchObject(refusal);
   });
 
+  it('warns of the refused posts once, with their sender, and without their paths', async () => {
+    await request(stranger, 'POST /hooks/the-code');
+    for (const verb of ['status', 'doctor']) {
+      const before = proxy.output.length;
+      await once(proxy.start(command(verb)), 'close');
+      expect(proxy.output.slice(before), verb).toContain(`unencrypted requests from ${STRANGER}`);
+    }
+
+    expect(node.output.match(/unencrypted requests from/g)).toHaveLength(1);
+    expect(node.output + proxy.output).not.toMatch(/the-code|hooks\/a|token=a/);
+  });
+
   it.each(['/pipe', '/irc'])("opens the WebSocket %s only for the node's own machine", async (path) => {
     await expect(openWebSocket(stranger, path)).rejects.toThrow('403');
     await openWebSocket(node, path);

@@ -32,6 +32,7 @@ function portsWith(keys: object): PlainPorts {
     config.nodes[0]!,
     config,
     machinesOf(() => [N2]),
+    () => undefined,
   );
 }
 

@@ -7,7 +7,9 @@
  */
 
 import type { Logger } from 'pino';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { DAY_MS } from '../../base/units.ts';
 import type { DiskAlarm } from '../../raft/runtime/raft-folder.ts';
 import type { Problem } from '../../transport/pipe/abuse-limits.ts';
 import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
@@ -36,6 +38,8 @@ const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
 
 /** The most HTTP proxies that are warned about. */
 const MAX_PROXIES = 4;
+/** The most senders of refused unencrypted requests that a warning names. */
+const MAX_PLAIN_SENDERS = 8;
 
 /**
  * The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in
@@ -48,6 +52,8 @@ export class Alarms {
   /** The files that have a warning from `setFileAlarm`. */
   readonly #faultyFiles = new Set<string>();
   readonly #reportedProxies = new Set<string>();
+  /** The senders of refused unencrypted requests, each with the timer that forgets it. */
+  readonly #plainSenders = new Map<string, NodeJS.Timeout>();
   /** The names of the settings that have a warning from `setIgnoredAlarms`. */
   #ignoredSettings: readonly string[] = [];
 
@@ -129,6 +135,38 @@ export class Alarms {
     for (const proxy of this.#reportedProxies)
       this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
     this.#reportedProxies.clear();
+
+    for (const timer of this.#plainSenders.values()) clearTimeout(timer);
+    this.#plainSenders.clear();
+    this.#clear('plain-http', 'the proxy settings changed; checking unencrypted requests again');
+  }
+
+  /**
+   * Warns for a day that the `http` port has refused this IP address. Only a change of the senders is logged.
+   * The warning has no path, because that of a webhook is its secret.
+   */
+  plainRequestRefused(address: string): void {
+    const senders = this.#plainSenders;
+    const sender = senders.has(address) || senders.size < MAX_PLAIN_SENDERS ? address : 'other addresses';
+
+    const forget = (): void => {
+      senders.delete(sender);
+      this.#updatePlainAlarm();
+    };
+    clearTimeout(senders.get(sender));
+    senders.set(sender, setTimeout(forget, DAY_MS).unref());
+    this.#updatePlainAlarm();
+  }
+
+  #updatePlainAlarm(): void {
+    const senders = [...this.#plainSenders.keys()];
+    if (senders.length === 0)
+      return this.#clear('plain-http', 'no unencrypted request was refused for a day');
+
+    this.#raise(
+      'plain-http',
+      `the http port refused unencrypted requests from ${joinWithAnd(senders)} in the last 24 hours, so posts of webhooks may be lost. Give each sender the HTTPS URL, or list your proxy in strangers.httpProxies`,
+    );
   }
 
   /**

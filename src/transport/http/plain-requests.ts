@@ -34,8 +34,14 @@ export function turnAwayPlainRequest(
   const origin = httpsOriginFor(ports, raw);
   const isApi = routeOptions.url?.startsWith('/api/') === true;
   const isLink = (method === 'GET' || method === 'HEAD') && request.url.startsWith('/') && !isApi;
-  if (origin !== null && isLink && !isThroughProxy(raw)) void reply.redirect(origin + request.url, 307);
-  else void reply.code(403).send({ code: 'not-allowed', message: refusalText(raw, origin) });
+  if (origin !== null && isLink && !isThroughProxy(raw)) {
+    void reply.redirect(origin + request.url, 307);
+    return true;
+  }
+
+  // A request for an unknown path would have failed anyway.
+  if (!request.is404) ports.reportRefusal(raw.socket);
+  void reply.code(403).send({ code: 'not-allowed', message: refusalText(raw, origin) });
   return true;
 }
 
