@@ -31,7 +31,9 @@ const NOT_COMPARED = new Set(['log', 'shared', 'ignored', ...RETIRED_KEYS]);
  * Limits that are not compared. Their defaults differ between versions, and they have no effect once the
  * cluster exists.
  */
-const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
+const CHANGED_DEFAULTS = new Set(
+  [...Object.keys(KEEP_HISTORY), 'clientsPerAccount'].map((name) => `limits.${name}`),
+);
 const NOT_SET = 'not set';
 
 /**

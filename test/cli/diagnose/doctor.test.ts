@@ -348,6 +348,27 @@ describe('conclave doctor', () => {
     ]);
   });
 
+  it('does not report defaults that have changed between releases', () => {
+    const nodes = [{ id: 'n1', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3' }];
+    const former = { signUp: 'open', limits: { clientsPerAccount: 8, whenFull: 'delete-oldest' } };
+    const settings = [former, {}, { limits: { whenFull: 'refuse' } }].map((keys, index) => ({
+      of: `n${index + 1}`,
+      settings: comparedSettings(resolveConfig(JSON.stringify({ nodes, ...keys }), '/c.json')),
+    }));
+    expect(runDoctor({ settings }).toDo).toEqual([]);
+  });
+
+  it('reports a page without an HTTPS address as a problem, and a missing clientTls as information', () => {
+    const withPort = (key: string) =>
+      runDoctor({ settings: [{ of: 'n1', settings: { [key]: { n1: 'chat.example.com:4' } } }] });
+
+    expect(withPort('clientTls')).toEqual({
+      toDo: [expect.stringMatching(/^n1: .* not HTTPS/)],
+      unknown: [],
+    });
+    expect(withPort('https')).toMatchObject({ toDo: [], known: [expect.stringMatching(/^n1: .*clientTls/)] });
+  });
+
   it('reports a publicUrl or a proxy that only one configuration file has', () => {
     const url = 'https://chat.example.com';
     const settings = [

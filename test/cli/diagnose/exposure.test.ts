@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkExposure } from '../../../src/cli/diagnose/exposure.ts';
+import { checkExposure, refusedAtOwnUrl } from '../../../src/cli/diagnose/exposure.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
 
 /** The findings for a single node on loopback, whose entry in the configuration has these changes. */
@@ -8,12 +8,13 @@ function findings(changes: object, registration = 'invited'): readonly string[] 
   const hasTls = Object.keys(changes).some((key) => key.endsWith('Tls'));
   const tls = hasTls ? { certFile: 'cert', keyFile: 'key' } : {};
   const config = resolveConfig(JSON.stringify({ nodes: [node], tls }), '/c.json');
-  return checkExposure({
+  const exposure = {
     members: [],
     config,
     settings: [{ of: 'n1', settings: comparedSettings(config) }],
     registration,
-  });
+  };
+  return [...refusedAtOwnUrl(exposure), ...checkExposure(exposure)];
 }
 
 describe('conclave doctor', () => {
@@ -29,12 +30,18 @@ describe('conclave doctor', () => {
     expect(findings({ publicUrl: 'http://localhost:9000', client: '[::1]:2' }, 'open')).toEqual([]);
   });
 
-  it.each([
-    { clientTls: 'chat:4' },
-    { ircTls: 'chat:4' },
-    { clientTls: 'chat:4', https: 'chat:5', publicUrl: 'http://chat' },
-  ])('reports a URL that refuses other machines with %j', (changes) => {
-    expect(findings(changes)).toEqual([expect.stringMatching(/^n1: .* is not HTTPS/)]);
+  it.each([{ clientTls: 'chat:4' }, { clientTls: 'chat:4', https: 'chat:5', publicUrl: 'http://chat' }])(
+    'reports a URL that refuses other machines with %j',
+    (changes) => {
+      expect(findings(changes)).toEqual([expect.stringMatching(/^n1: .* is not HTTPS/)]);
+    },
+  );
+
+  it('reports both missing ports of a node that has TLS only for IRC', () => {
+    expect(findings({ ircTls: 'chat:4' })).toEqual([
+      expect.stringMatching(/^n1: .* is not HTTPS/),
+      expect.stringMatching(/^n1: .* no clientTls/),
+    ]);
   });
 
   it.each([{ https: 'chat:5' }, { publicUrl: 'https://chat' }])('accepts TLS clients with %j', (changes) => {
