@@ -7,6 +7,8 @@
 export const KEYS_STILL_IN_USE = 'The previous keys are still in use';
 /** In a node's warning that it cannot load its certificate. */
 export const CERTIFICATE_STILL_IN_USE = 'previous certificate is still in use';
+/** In a node's warning about an HTTP proxy that it does not trust. */
+export const UNLISTED_PROXY = 'is not named in strangers.httpProxies';
 
 /** These follow a node's ID in a peer's refusal of its connection. */
 export const OF_ANOTHER_CLUSTER = 'belongs to another cluster';

@@ -20,8 +20,9 @@ import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { settingsOfNodes, sharedSettings } from '../diagnose/compare-settings.ts';
 import { configAtRestart, refuseMisspelledDataDir } from '../node/node-config.ts';
 import type { StartOptions } from '../node/preflight.ts';
+import { closedPageWarning } from './closed-page.ts';
 
-/** Returns the warning against restarting this node, or null if it would start. */
+/** Returns the warning against restarting this node, or null if it would start and serve its page. */
 export async function restartWarning(
   own: NodeAnswer,
   cluster: ClusterAnswers,
@@ -43,10 +44,11 @@ function startedAddress({ node }: NodeAnswer, options: StartOptions): string | u
 }
 
 async function testThisRelease(
-  { node }: NodeAnswer,
+  own: NodeAnswer,
   cluster: ClusterAnswers,
   options: StartOptions,
 ): Promise<string | null> {
+  const { node } = own;
   try {
     const config = configAtRestart(options, node);
     refuseMisspelledDataDir(config, node);
@@ -58,7 +60,7 @@ async function testThisRelease(
     }
 
     // Any of the configured ports may be held by the node itself, so all count as its own.
-    return await restartAlarm(config, config, node);
+    return (await restartAlarm(config, config, node)) ?? (await closedPageWarning(own, cluster, config));
   } catch (error) {
     return failedStartAlarm(error);
   }

@@ -7,6 +7,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import proxyAddr from '@fastify/proxy-addr';
+import { UNLISTED_PROXY } from '../../base/released-phrases.ts';
 import { formatAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { isLoopback, unmapIPv4 } from '../../config/ip-address.ts';
@@ -277,10 +278,10 @@ export class ClientAddresses {
   /** Tells the operator how to add a proxy to the trusted ones. */
   #adviceToTrust(proxy: string): string {
     if (this.#rules.isShared?.() !== true)
-      return 'is not named in strangers.httpProxies of the configuration. If it is yours, add it there';
+      return `${UNLISTED_PROXY} of the configuration. If it is yours, add it there`;
 
     const proxies = [...(this.#rules.httpProxies ?? NONE), proxy].join(',');
-    return `is not named in strangers.httpProxies. If it is yours, run npx --no conclave settings strangers.httpProxies=${proxies}`;
+    return `${UNLISTED_PROXY}. If it is yours, run npx --no conclave settings strangers.httpProxies=${proxies}`;
   }
 
   /**
