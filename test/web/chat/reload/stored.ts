@@ -133,7 +133,7 @@ export class Stored {
   };
 
   #parsed(line: Line): ConversationLine {
-    const { files } = this.#cluster.pipe.externalServices;
-    return parseConversationLine(fieldsOf(withFileUrl(line, files, 'program'), true))!;
+    const { context } = this.#cluster.pipe.n1.service;
+    return parseConversationLine(fieldsOf(withFileUrl(line, context, 'program'), true))!;
   }
 }
