@@ -118,7 +118,7 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   'GET /files/:id/:name': [
     {
       params: { id: '{upload}', name: 'a.gif' },
-      query: { wait: '0' },
+      query: { wait: '0', login: '{fileLogin}', signature: '{fileSignature}', in: '1' },
       headers: { range: 'bytes=1-2', 'if-none-match': '"a"' },
       before: ['file|#{room}|{upload}|'],
     },

@@ -3,8 +3,11 @@
  * `pin|{messageNumber}`, and a scene fills them. It creates each thing when that is first needed.
  */
 
+import { randomBytes } from 'node:crypto';
+import { readFileKey } from '../../src/chat/text/file-signature.ts';
 import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { SEED, STEP_MS, codeAt } from '../support/authenticator.ts';
+import { signerWith } from '../support/file-signer.ts';
 import { LoginBrowser } from '../support/identity-providers.ts';
 import { Browser } from '../support/push-service.ts';
 import { until } from '../support/until.ts';
@@ -112,6 +115,15 @@ const SLOTS: Readonly<Record<string, (scene: Scene) => Promise<unknown> | string
 
   uploadTicket: async (scene) => ticketIn(await scene.run(`upload|${GIF.length}`)),
   upload: async (scene) => upload(scene, await scene.expand('/files?name=a.gif&ticket={uploadTicket}')),
+  async signedQuery(scene) {
+    const device = scene.connectPipe();
+    await device.run(`hello|${randomBytes(16).toString('hex')}|1|device`);
+    await device.run(await scene.expand(`0|{user}123|${PASSWORD}`));
+    const key = readFileKey([extract(/^#\d+\|\+\|(.+)$/m, await device.run('file-key'))]);
+    return signerWith(key!)(await scene.expand('/files/{upload}/'));
+  },
+  fileLogin: async (scene) => extract(/login=([^&]+)/, await scene.expand('{signedQuery}')),
+  fileSignature: async (scene) => extract(/signature=(\w+)/, await scene.expand('{signedQuery}')),
 
   hookName: ({ node }) => node.newName('hook'),
   async hookCode(scene) {

@@ -24,12 +24,12 @@ const appOf = (source: StatusSource): ReturnType<typeof buildHttpApp> =>
   buildHttpApp({ address, source, admin });
 
 describe('HTTP status routes and errors', () => {
-  it('serves the current status at /status', async () => {
+  it('serves the current status at /status, without the hash that only operators see', async () => {
     let term = 7;
     const app = appOf({ ...ready, status: () => statusWith({ term }) });
-    expect((await app.inject('/status')).json()).toEqual(statusWith({ term: 7 }));
+    expect((await app.inject('/status')).json()).toEqual(statusWith({ term: 7, stateHash: '' }));
     term = 8;
-    expect((await app.inject('/status')).json()).toEqual(statusWith({ term: 8 }));
+    expect((await app.inject('/status')).json()).toEqual(statusWith({ term: 8, stateHash: '' }));
   });
 
   it('answers 200 at /healthz even if the node is not ready', async () => {
