@@ -17,6 +17,8 @@ describe('phrases that pass between releases', () => {
       NOT_A_MEMBER: 'is not a member of this cluster',
       BY_EMAIL: 'by email',
       NO_OPEN_ACCOUNTS: 'no accounts without a password',
+      REVOKED_INVITATION: 'revoked invitation',
+      UNLISTED_PROXY: 'is not named in strangers.httpProxies',
       YOU_ADDED: 'you added',
       UP_TO_MESSAGE: 'up to message',
       DO_NOT_RESTART: 'do not restart this node yet',

@@ -93,7 +93,13 @@ describe('the name of a deleted account', () => {
 
   it('is skipped by single sign-on, also if that created the account', () => {
     const users = new Users();
-    const provider = { issuer: 'https://sso.example', client: 'chat', secret: '', name: 'SSO', only: 'everyone' };
+    const provider = {
+      issuer: 'https://sso.example',
+      client: 'chat',
+      secret: '',
+      name: 'SSO',
+      only: 'everyone',
+    };
     users.asOperator({ kind: 'login', login: 'on', ...provider, mail: 'verified', days: 30 });
     const signOn = (company: string) => {
       const body: CommandBody = { kind: 'vouch', company, mail: '', name: 'kim', displayName: '' };

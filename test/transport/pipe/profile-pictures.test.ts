@@ -155,6 +155,8 @@ describe('profile picture', () => {
     team.request(team.ann, `file|#hall|${sent}|`);
 
     for (const line of [`picture|${picture}`, `picture|${sent}`, `file|#hall|${picture}|`])
-      expect(team.outcome(team.ben, line), line).toMatch(/^conflict/);
+      expect(team.outcome(team.ben, line), line).toMatch(/^not-found/);
+    for (const line of [`picture|${sent}`, `file|#hall|${picture}|`])
+      expect(team.outcome(team.ann, line), line).toMatch(/^conflict/);
   });
 });

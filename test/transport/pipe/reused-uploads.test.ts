@@ -24,11 +24,11 @@ describe('sending a file that a message already has', () => {
   it.each(['file|#hall', 'answer|FIRST', 'files|#hall', 'picture'])(
     'is refused for %s, even if that message is deleted before the command is applied',
     (command) => {
-      const { team, id, first, message } = withFile();
+      const { team, id, first, device, message } = withFile();
       const line = `${command.replace('FIRST', `${first}`)}|${id}${command === 'picture' ? '' : '|'}`;
       team.ann.sendRaw(`delete|${message}\n`);
-      team.ben.sendRaw(`#t|${line}\n`);
-      expect(team.ben.send().find((reply) => reply.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
+      device.sendRaw(`#3|${line}\n`);
+      expect(device.send().find((reply) => reply.startsWith('#3|'))).toMatch(/^#3\|(conflict|invalid)/);
       expect(team.machine.files().find(id)).toBeNull();
     },
   );

@@ -180,11 +180,12 @@ it('a list skips an address that --to has emailed, and a ban names the shared co
   expect(await post('/people/eve/ban')).toContain('Revoked invitation 1,');
 });
 
-it('a ban names the open invitation with which the user signed up', async () => {
+it('a ban revokes the open invitation with which the user signed up', async () => {
   const { post, operate, chat } = startNode();
   operate({ kind: 'invite', key: 'code', uses: 5, forMs: 60_000, note: '' });
   chat.do(chat.connect(), { kind: 'register', invitation: 'code', name: 'zoe', passwordHash: 'x' });
-  expect(await post('/people/zoe/ban')).toMatch(/invitations delete 1$/);
+  expect(await post('/people/zoe/ban')).toContain('Revoked invitation 1,');
+  expect(chat.machine.people().invitations).toEqual([]);
 });
 
 it('the reply to push services names those that it drops', async () => {
