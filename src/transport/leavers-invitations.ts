@@ -5,14 +5,17 @@
 
 import type { CommandBody } from '../chat/commands/index.ts';
 import { hasFeature } from '../chat/version-table.ts';
+import { shownAuditEntry } from '../chat/views/audit-entries.ts';
 import type { PeopleViews } from '../chat/views/people-views.ts';
 
 export type Revocation = Extract<CommandBody, { readonly kind: 'operate' }>;
 
-/** The audit log shows `operator` as the one who revoked the invitation. */
+/** The audit log shows this name as the one who revoked the invitation. */
+const AUTOMATIC = 'automatic';
+
 const revocationOf = (invitation: number): Revocation => ({
   kind: 'operate',
-  operator: 'automatic',
+  operator: AUTOMATIC,
   command: { kind: 'revoke', invitation },
 });
 
@@ -34,4 +37,21 @@ export const revocationsOf = (invitations: readonly number[], views: PeopleViews
 export function dueRevocations(views: PeopleViews): readonly Revocation[] {
   if (hasFeature(views.rules, 'leaversInvitations')) return [];
   return views.access.invitationsUsedByLeavers().map(revocationOf);
+}
+
+/**
+ * What `status` prints about those revocations, because colleagues may still need the link. It ends with the
+ * next invitation, or at the switch of the rules.
+ */
+export function revocationNotices({ rules, auditLog }: PeopleViews): readonly string[] {
+  if (hasFeature(rules, 'leaversInvitations')) return [];
+
+  const lastInvitation = auditLog.findLastIndex((entry) => shownAuditEntry(entry).what === 'invite');
+  const revoked = auditLog.slice(lastInvitation + 1).filter(({ by }) => by === AUTOMATIC);
+  if (revoked.length === 0) return [];
+
+  const numbers = revoked.map(({ subject }) => subject).join(', ');
+  return [
+    `Invitations were revoked, because users who had their codes have left: ${numbers}. If others still need one: npx --no conclave invitations create`,
+  ];
 }

@@ -21,7 +21,7 @@ export function addHoldRoutes(app: FastifyInstance, source: AdminSource): void {
       return send(reply, { code: 'refused', message });
     }
 
-    const message = `The cluster stays at version ${version} of the rules, without the protections of later ones. To end the hold, run npx --no conclave upgrade --resume`;
+    const message = `The cluster stays at version ${version} of the rules, even if its nodes support a later one with more protections. To end the hold, run npx --no conclave upgrade --resume`;
     return send(reply, { code: 'done', message });
   });
 

@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
-import { dueRevocations } from '../../../../src/transport/leavers-invitations.ts';
+import { dueRevocations, revocationNotices } from '../../../../src/transport/leavers-invitations.ts';
 import { checkedLogin, deleteAccount } from '../../../chat/harness.ts';
 import { operatedChat } from './operated-chat.ts';
 
@@ -127,6 +127,19 @@ describe.each(WAYS_OUT)('after %s, the revoked links are %j', (_way, links, shut
     switched.chat.machine.behaviourChanged(NEW);
     expect([replayed.revokedLinks(), switched.revokedLinks()]).toEqual([[], links]);
   });
+});
+
+it("status names a leaver's revoked invitation until the next one is created", () => {
+  const { chat, operate, submit } = team(OLD);
+  const notices = () => revocationNotices(chat.machine.people());
+  operate({ kind: 'ban', name: 'lee', note: '' });
+  expect(notices()).toEqual([]);
+
+  for (const body of dueRevocations(chat.machine.people())) submit(body);
+  expect(notices()).toEqual([expect.stringContaining('have left: 1. ')]);
+
+  operate({ kind: 'invite', key: 'd'.repeat(32), uses: 1, forMs: 1e9, note: '' });
+  expect(notices()).toEqual([]);
 });
 
 describe.each([OLD, NEW])("under version %d, an operator's reply", (rules) => {
