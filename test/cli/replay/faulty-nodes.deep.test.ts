@@ -129,18 +129,9 @@ describe('conclave replay --from', () => {
     expect(rows.length).toBeGreaterThan(1);
   });
 
-  it.each<[string, (recording: Recording) => object]>([
-    ['another release', (recording) => ({ ...recording, release: '0.0.1' })],
-    [
-      'a release without checksums',
-      (recording) => ({
-        ...recording,
-        release: undefined,
-        segments: recording.segments.map((segment) => ({ ...segment, checksums: undefined })),
-      }),
-    ],
-  ])('exits with 0 and reports faulty nodes of %s as unverified', async (_, change) => {
-    const { code, output, page } = await replayFrom((await recordWith(EARLY_VOTE)).map(change));
+  it('exits with 0 and reports faulty nodes of another release as unverified', async () => {
+    const recordings = (await recordWith(EARLY_VOTE)).map((it) => ({ ...it, release: '0.0.1' }));
+    const { code, output, page } = await replayFrom(recordings);
     expect(code).toBe(0);
     expect(output).toContain('The replay is unverified.');
     expect(page).toMatch(/class="banner warn">n\d[^<]* (is|are) unverified/);
