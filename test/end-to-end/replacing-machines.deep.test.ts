@@ -13,6 +13,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
+import { SECRET_FILE_NAME } from '../../src/secrets/secret-file.ts';
 import { BIN, Command } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { ExtraNode } from '../support/extra-node.ts';
@@ -20,8 +22,15 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
 /** Starts a cluster, and posts files. `files` has their contents by ID. `filesOf` is a node's folder. */
-async function chatWithFiles({ nodes, fileCount }: { readonly nodes: number; readonly fileCount: number }) {
-  const cluster = await RealCluster.launch({ nodes });
+async function chatWithFiles({
+  fileCount,
+  ...options
+}: {
+  fileCount: number;
+  nodes: number;
+  secret?: string;
+}) {
+  const cluster = await RealCluster.launch({ ...options, openAccounts: 'everywhere' });
   onTestFinished(() => cluster.remove());
   await cluster.untilNewestRules();
   const ann = await cluster.connect('n1');
@@ -72,8 +81,9 @@ function newMachine(cluster: RealCluster, configFile: string) {
 // Only Linux has further loopback addresses by default.
 describe.runIf(process.platform === 'linux')('conclave join --replace', () => {
   it('moves the chat and the files of the only node', async () => {
-    const { cluster, files } = await chatWithFiles({ nodes: 1, fileCount: 3 });
+    const { cluster, files } = await chatWithFiles({ nodes: 1, fileCount: 3, secret: newSecret() });
     const machine = newMachine(cluster, cluster.config.file);
+    copyFileSync(cluster.config.secretFile!, join(machine.folder, SECRET_FILE_NAME));
 
     const joining = machine.start('join', '127.0.0.1', '--replace', 'n1', '--address', '127.0.0.3');
     await joining.untilPrinted(/systemctl enable/);

@@ -67,14 +67,13 @@ async function asAnn(machine: Machine, command: string): Promise<string> {
   }
 }
 
-const untilAllHave = (text: string): Promise<unknown> =>
-  Promise.all(
-    machines.map((machine) =>
-      until(`${machine.host} has "${text}"`, async () =>
-        (await asAnn(machine, 'history|#lobby')).includes(text),
-      ),
-    ),
-  );
+/** Asks one machine after the other, because each login of ann ends her previous one. */
+async function untilAllHave(text: string): Promise<void> {
+  for (const machine of machines)
+    await until(`${machine.host} has "${text}"`, async () =>
+      (await asAnn(machine, 'history|#lobby')).includes(text),
+    );
+}
 
 /** A node refuses commands during an election, so this and `post` repeat theirs until it confirms them. */
 const createAccount = (name: string): Promise<true> =>

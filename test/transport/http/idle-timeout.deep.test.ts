@@ -52,7 +52,7 @@ const partitionedNode: HttpServerOptions = {
         ({
           webhooks: [],
           last: 0,
-          access: {},
+          access: { storedProvider: { issuer: 'https://id.example.com', client: 'chat', days: '30' } },
           invitations: [],
           byName: () => null,
           roomsOwnedBy: () => [],
