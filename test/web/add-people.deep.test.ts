@@ -10,6 +10,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
 
@@ -61,7 +62,7 @@ describe('adding people to a room (needs Chromium)', () => {
 
     await button(ann, '2 members').click();
     const field = page.getByRole('combobox', { name: /^Add people/ });
-    await field.fill('carla, dora, ben');
+    await typeInto(field, 'carla, dora, ben');
     await field.press('Enter');
     const report = page.getByRole('dialog').getByRole('status').filter({ hasText: 'carla was added.' });
     expect((await report.innerText()).split('\n')).toEqual([
@@ -100,12 +101,12 @@ describe('adding people to a room (needs Chromium)', () => {
     const dialog = gus.page.getByRole('dialog');
     const field = dialog.getByRole('combobox', { name: /^Add people/ });
 
-    await field.fill('onc');
+    await typeInto(field, 'onc');
     await dialog.getByRole('option', { name: 'oncall User group · 3 members' }).click();
     await expect.poll(() => field.inputValue()).toBe('omar, otto, ');
 
     for (const typed of ['@oncall', 'oncall']) {
-      await field.fill(typed);
+      await typeInto(field, typed);
       await field.press('Enter');
       await dialog.getByText('Selected from @oncall: omar and otto.').waitFor();
     }
@@ -134,7 +135,7 @@ describe('adding people to a room (needs Chromium)', () => {
     await page.getByText('Nobody in @design is left to add.').waitFor();
 
     await button(hal, 'New message').click();
-    await page.getByRole('combobox').fill('@design');
+    await typeInto(page.getByRole('combobox'), '@design');
     await button(hal, 'Write').click();
     await button(hal, 'Remove dirk').waitFor();
     await button(hal, 'Write').click();

@@ -17,6 +17,7 @@ import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { openDetails } from './conversation-menu.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const PASSWORD = 'plum-harbour-7';
@@ -122,7 +123,7 @@ describe('Administration (needs Chromium)', () => {
   it('deactivates a person by keyboard after a question, with a reason, and reactivates them', async () => {
     await account('ben', 'profile|name|Ben Okafor');
     await openTab('People');
-    await screen.getByLabel('Find people by name').fill('okaf');
+    await typeInto(screen.getByLabel('Find people by name'), 'okaf');
     await expect.poll(() => screen.getByRole('listitem').count()).toBe(1);
 
     await button(screen, 'Deactivate Ben Okafor').press('Enter');
@@ -178,7 +179,7 @@ describe('Administration (needs Chromium)', () => {
     /** Creates an invitation, waits for the text `outcome`, and returns its link. */
     const invite = async (note: string, outcome: string): Promise<string> => {
       await button(screen, 'Invite a colleague').click();
-      await screen.getByLabel('Email addresses or a note').fill(note);
+      await typeInto(screen.getByLabel('Email addresses or a note'), note);
       await expectAccessible(mia, 'invite form');
       await button(screen, 'Invite').click();
       await screen.getByText(outcome).waitFor();
@@ -198,7 +199,7 @@ describe('Administration (needs Chromium)', () => {
 
     // An address within a note would get the link, so the form shows it.
     await button(screen, 'Invite a colleague').click();
-    await screen.getByLabel('Email addresses or a note').fill('the successor of c@example.com');
+    await typeInto(screen.getByLabel('Email addresses or a note'), 'the successor of c@example.com');
     await screen.getByText('Addresses found (1)').waitFor();
 
     await openTab('Invitations');
@@ -241,7 +242,7 @@ describe('Administration (needs Chromium)', () => {
     await account('nils', 'create|#builds', `hook|#builds|ci|${'c'.repeat(32)}`);
 
     await openTab('People');
-    await screen.getByLabel('Find people by name').fill('-bot');
+    await typeInto(screen.getByLabel('Find people by name'), '-bot');
     await deactivate('helper-bot');
     expect(await row(screen, 'ci-bot').count()).toBe(0);
 
@@ -254,7 +255,7 @@ describe('Administration (needs Chromium)', () => {
 
   it('lists a deactivated person last, but does not move the row that has the outcome', async () => {
     for (const name of ['quin.a', 'quin.b']) await account(name);
-    const search = () => screen.getByLabel('Find people by name').fill('quin.');
+    const search = () => typeInto(screen.getByLabel('Find people by name'), 'quin.');
     const names = () => screen.locator('.members bdi').allTextContents();
 
     await openTab('People');
@@ -301,8 +302,8 @@ describe('Administration (needs Chromium)', () => {
     };
     /** Submits the form for a webhook, and waits for the text `outcome`. */
     const create = async (name: string, url: string, outcome: string): Promise<void> => {
-      await form.getByLabel('Name of the program').fill(name);
-      await form.getByLabel('Existing URL or code').fill(url);
+      await typeInto(form.getByLabel('Name of the program'), name);
+      await typeInto(form.getByLabel('Existing URL or code'), url);
       await button(form, 'Create').click();
       await form.getByText(outcome).waitFor();
     };
@@ -389,7 +390,7 @@ describe('Administration (needs Chromium)', () => {
     await byMia.waitFor();
     await expect.poll(() => screen.locator('li:nth-child(51):focus').count()).toBe(1);
 
-    await screen.getByLabel('Search').fill('MIA.muller');
+    await typeInto(screen.getByLabel('Search'), 'MIA.muller');
     await screen.getByText('(operator) made Mia Müller an administrator.').waitFor();
     expect(await screen.getByText('Again').count()).toBe(0);
     await expectAccessible(mia, 'audit log');
@@ -423,8 +424,8 @@ describe('Administration (needs Chromium)', () => {
     };
 
     const lea = await Person.open(cluster, 'n1', 'lea', browser, phone);
-    await lea.page.getByLabel('Name').fill('lea');
-    await lea.page.getByLabel('Passwort').fill(PASSWORD);
+    await typeInto(lea.page.getByLabel('Name'), 'lea');
+    await typeInto(lea.page.getByLabel('Passwort'), PASSWORD);
     await lea.page.keyboard.press('Enter');
     await lea.page.getByRole('link', { name: 'Alle' }).tap();
 
@@ -461,7 +462,7 @@ describe('Administration (needs Chromium)', () => {
     await screen.locator('li:first-child', { hasText: 'zz1000' }).waitFor();
 
     // The counts follow the search field.
-    await screen.getByLabel('Find people by name').fill('zz');
+    await typeInto(screen.getByLabel('Find people by name'), 'zz');
     await filter(/^No email address 2$/).check();
     await row(screen, 'zz-active').waitFor();
     await row(screen, 'zz1999').getByText('Deactivated · Never signed in · No email address').waitFor();
@@ -470,7 +471,7 @@ describe('Administration (needs Chromium)', () => {
     await expectAccessible(mia, 'filters');
 
     await filter(/^All/).check();
-    await screen.getByLabel('Find people by name').fill('zz1998');
+    await typeInto(screen.getByLabel('Find people by name'), 'zz1998');
     await deactivate('zz1998');
     await filter(/^Deactivated 1$/).check();
     await button(screen, 'Reactivate zz1998').click();
@@ -483,7 +484,7 @@ describe('Administration (needs Chromium)', () => {
     await (await cluster.connect('n1')).ask(`register|${secret}|leaver|${PASSWORD}`);
 
     await openTab('People');
-    await screen.getByLabel('Find people by name').fill('leaver');
+    await typeInto(screen.getByLabel('Find people by name'), 'leaver');
     await deactivate('leaver');
     await screen.getByText('Their invitation link is revoked').waitFor();
 

@@ -9,6 +9,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { LinkProxy } from './link-proxy.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'a long way from home';
 const NO_SERVER = 'No server can be reached.';
@@ -45,13 +46,13 @@ describe('the chat page on a bad link (needs Chromium)', () => {
 
   /** Signs up, or signs in if that form is shown. */
   async function submitForm(page: Page): Promise<void> {
-    await page.getByLabel('Name').fill('ann');
-    await page.getByLabel('Password').fill(PASSWORD);
+    await typeInto(page.getByLabel('Name'), 'ann');
+    await typeInto(page.getByLabel('Password'), PASSWORD);
     await page.keyboard.press('Enter');
   }
 
   async function send(page: Page, text: string): Promise<void> {
-    await page.getByRole('textbox', { name: /^Message to/ }).fill(text);
+    await typeInto(page.getByRole('textbox', { name: /^Message to/ }), text);
     await page.keyboard.press('Enter');
   }
 

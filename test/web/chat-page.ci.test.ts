@@ -18,6 +18,7 @@ import { openDetails } from './conversation-menu.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
+import { typeInto } from './typing.ts';
 
 /** All tests share one cluster and one browser, so each test creates its own users. */
 describe('chat page in Chromium (needs Chromium)', () => {
@@ -65,7 +66,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
 
     // The form shows the account name that it derives from Ole's name.
     const ole = await Person.open(cluster, 'n2', '', browser);
-    await ole.page.getByLabel('Name').fill('Ole Åberg');
+    await typeInto(ole.page.getByLabel('Name'), 'Ole Åberg');
     await ole.page.getByText('ole.aberg').waitFor();
     await ole.page.getByRole('button', { name: 'Create account' }).click();
     await ole.untilShown('Who brings the stove?');
@@ -177,7 +178,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await cluster.kill('n2');
     await cluster.kill('n3');
     await carl.send('unsent');
-    await carl.page.getByRole('textbox', { name: /^Message to/ }).fill('half a sen');
+    await typeInto(carl.page.getByRole('textbox', { name: /^Message to/ }), 'half a sen');
     await carl.page.reload();
     await until('the unsent message is shown', async () =>
       (await carl.messages()).includes('unsent (sending)'),
@@ -287,7 +288,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     // Without a code, the visitor probably has an account already.
     await hans.page.getByRole('button', { name: 'Sign in', pressed: true }).waitFor();
     await hans.page.getByRole('button', { name: 'New account' }).click();
-    await hans.page.getByLabel('Name').fill('hans');
+    await typeInto(hans.page.getByLabel('Name'), 'hans');
     expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
 
     // The link fills in the code.
@@ -311,23 +312,23 @@ describe('chat page in Chromium (needs Chromium)', () => {
     const [oneTimePassword = ''] = /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
     await jan.page.getByText('An operator has signed you out.').waitFor();
 
-    await jan.page.getByLabel('Password').fill(oneTimePassword);
+    await typeInto(jan.page.getByLabel('Password'), oneTimePassword);
     await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
-    await jan.page.getByLabel('New password').fill('my|very own');
+    await typeInto(jan.page.getByLabel('New password'), 'my|very own');
     await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
 
     // The new password works as the current one, although it contains the protocol's field separator.
     await jan.openSettings('Account');
     await jan.page.getByText('Change your password').click();
-    await jan.page.getByLabel('Current password').first().fill('my|very own');
-    await jan.page.getByLabel('New password').fill('a newer one');
+    await typeInto(jan.page.getByLabel('Current password').first(), 'my|very own');
+    await typeInto(jan.page.getByLabel('New password'), 'a newer one');
     await jan.page.getByRole('button', { name: 'Save', exact: true }).click();
     const outcome = jan.page.locator('form.passwords [role=status]').filter({ hasText: /./ });
     expect(await outcome.innerText()).toContain('Your password was changed.');
 
     await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
     await jan.page.getByText('An operator has signed you out.').waitFor();
-    await jan.page.getByLabel('Password').fill('a newer one');
+    await typeInto(jan.page.getByLabel('Password'), 'a newer one');
     await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
     await jan.page.getByText('This account is deactivated. Too many jokes').waitFor();
     expect(jan.errors).toEqual([]);
@@ -441,8 +442,8 @@ describe('chat page in Chromium (needs Chromium)', () => {
 
   it('shows the queue position while many users sign in, and then signs the user in', async () => {
     const late = await Person.open(cluster, 'n1', 'Late', browser);
-    await late.page.getByLabel('Name').fill('Late');
-    await late.page.getByLabel('Password').fill('a password of its own');
+    await typeInto(late.page.getByLabel('Name'), 'Late');
+    await typeInto(late.page.getByLabel('Password'), 'a password of its own');
 
     // The notice may be shown too briefly for a poll.
     const texts = await late.page.evaluateHandle(() => {

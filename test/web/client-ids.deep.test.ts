@@ -16,6 +16,7 @@ import {
   untilSignInScreen,
 } from './logins.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'plum harbour 7';
 
@@ -129,8 +130,8 @@ async function openTabInDoubt(user: Person) {
 async function submitPassword(user: Person, current: string): Promise<void> {
   await user.openSettings('Account');
   await user.page.locator('summary', { hasText: 'Change your password' }).click();
-  await user.page.getByLabel('Current password').first().fill(current);
-  await user.page.getByLabel('New password').fill(PASSWORD);
+  await typeInto(user.page.getByLabel('Current password').first(), current);
+  await typeInto(user.page.getByLabel('New password'), PASSWORD);
   await user.page.keyboard.press('Enter');
 }
 
@@ -145,10 +146,10 @@ describe('a sign-in on the page', () => {
       await ask(`1|${user.name}`);
       const stdout = await conclave(cluster, 'users', 'reset-password', user.name);
       await button(user, 'Sign in').first().click();
-      await user.page.getByLabel('Name').fill(user.name);
-      await user.page.getByLabel('Password').fill(/\w{4,}(?:-\w{4,}){2,}/.exec(stdout)![0]);
+      await typeInto(user.page.getByLabel('Name'), user.name);
+      await typeInto(user.page.getByLabel('Password'), /\w{4,}(?:-\w{4,}){2,}/.exec(stdout)![0]);
       await user.page.keyboard.press('Enter');
-      await user.page.getByLabel('New password').fill(PASSWORD);
+      await typeInto(user.page.getByLabel('New password'), PASSWORD);
       await user.page.keyboard.press('Enter');
       await user.page.locator('nav').waitFor();
     },
@@ -171,7 +172,7 @@ describe('a sign-in on the page', () => {
     await conclave(cluster, 'users', 'ban', lee.name);
 
     await button(lee, 'Sign in').first().click();
-    await lee.page.getByLabel('Name').fill('host');
+    await typeInto(lee.page.getByLabel('Name'), 'host');
     await lee.page.keyboard.press('Enter');
     await lee.page.locator('nav').waitFor();
     await link.repair();

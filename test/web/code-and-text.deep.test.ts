@@ -10,6 +10,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const LOG = Array.from({ length: 90 }, (_, at) => `line ${at + 1}`).join('\n');
 const SCRIPT = '```js\n// Note\nconst a = f("<b>", 12);\n```\n```diff\n-old\n+new\n```';
@@ -118,7 +119,7 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
 
     await field().press('Control+v');
     await untilTyped(LOG);
-    await field().fill('');
+    await typeInto(field(), '');
   });
 
   it('folds a single very long line', async () => {
@@ -144,7 +145,7 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
   });
 
   it('formats the selection by button and shortcut, with undo and one tab stop', async () => {
-    await field().fill('one two');
+    await typeInto(field(), 'one two');
     await field().evaluate((it: HTMLTextAreaElement) => it.setSelectionRange(4, 7));
     await page.getByRole('button', { name: 'Bold' }).click();
     await untilTyped('one **two**');
@@ -158,7 +159,7 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
     await toolbar.getByRole('button', { name: 'Bold' }).press('ArrowLeft');
     await page.keyboard.press('Enter');
     await untilTyped('- one **two**');
-    await field().fill('');
+    await typeInto(field(), '');
   });
 
   it('shows display names in an edit, and keeps the mention of somebody who is renamed meanwhile', async () => {
@@ -169,7 +170,7 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
 
     await carla.ask('profile|name|Carla Ruiz');
     await saved('ask @Carla Ruiz').waitFor();
-    await field().fill('ask @Carla Gomez today');
+    await typeInto(field(), 'ask @Carla Gomez today');
     await field().press('Enter');
     await saved('ask @Carla Ruiz today').waitFor();
   });
@@ -212,10 +213,10 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
       expected,
     );
 
-    await page.getByRole('searchbox').fill('force');
+    await typeInto(page.getByRole('searchbox'), 'force');
     const result = page.locator('.found .preview', { has: page.locator('mark') }).first();
     expect(await leftToRight(result)).toBe(expected);
-    await page.getByRole('searchbox').fill('');
+    await typeInto(page.getByRole('searchbox'), '');
 
     await ann.openConversation('carla.gomez');
     await clickTool(saved('--force'), 'Reply');

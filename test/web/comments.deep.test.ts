@@ -14,6 +14,7 @@ import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
 import { connectRaw } from './raw-commands.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const FILES = [
@@ -81,7 +82,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
 
     const field = thread.getByRole('textbox', { name: 'Your reply' });
     const reply = async (text: string): Promise<void> => {
-      await field.fill(text);
+      await typeInto(field, text);
       await thread.getByRole('button', { name: 'Send', exact: true }).click();
     };
 
@@ -188,7 +189,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     await savedMessage(main, 'enough').waitFor();
     await page.reload();
 
-    await page.getByRole('searchbox').fill('paraffin');
+    await typeInto(page.getByRole('searchbox'), 'paraffin');
     await page.locator('.found').click();
     await savedMessage(thread, 'paraffin').waitFor();
     await savedMessage(main, 'the stove').waitFor();

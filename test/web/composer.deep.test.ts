@@ -7,6 +7,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
 /** The messages with this text that the cluster has confirmed. Only those have an ID. */
@@ -46,7 +47,7 @@ describe('composer of the chat page (needs Chromium)', () => {
 
   it('clears a draft that another tab has sent', async () => {
     const first = await signUp('ann');
-    await composerOf(first).fill('only once');
+    await typeInto(composerOf(first), 'only once');
     const second = await Person.open(cluster, 'n1', 'ann', first.page.context());
     await until(
       'the second tab shows the draft',
@@ -72,7 +73,7 @@ describe('composer of the chat page (needs Chromium)', () => {
     const { page } = emil;
     await page.getByRole('button', { name: 'New message' }).click();
     for (const name of ['ben', 'carla']) {
-      await page.getByRole('combobox').fill(name);
+      await typeInto(page.getByRole('combobox'), name);
       await page.keyboard.press('Enter');
       await page.getByRole('button', { name: `Remove ${name}` }).waitFor();
     }
@@ -195,14 +196,14 @@ describe('composer of the chat page (needs Chromium)', () => {
     // The up arrow edits the caption alone. Emptying it keeps the files.
     await composerOf(rex).press('ArrowUp');
     expect(await composerOf(rex).inputValue()).toBe('for @Rosa Bianchi');
-    await composerOf(rex).fill('');
+    await typeInto(composerOf(rex), '');
     await composerOf(rex).press('Enter');
     await savedMessage(rex, 'Rosa').waitFor({ state: 'detached' });
 
     // Enter opens the message's menu.
     await savedMessage(rex, 'a.txt').press('Enter');
     await page.getByRole('button', { name: 'Forward' }).click();
-    await page.getByLabel('To a room or a person').fill('carla');
+    await typeInto(page.getByLabel('To a room or a person'), 'carla');
     await page.keyboard.press('Enter');
     await page.getByRole('region', { name: 'Conversation with carla' }).waitFor();
     await savedMessage(rex, 'b.txt').locator('blockquote').waitFor();
@@ -222,7 +223,7 @@ describe('composer of the chat page (needs Chromium)', () => {
       ['**bold**, ~~struck~~, 2*3*4 and `*code*`', 'detached'],
       ['~no~', 'visible'],
     ] as const) {
-      await composerOf(sam).fill(text);
+      await typeInto(composerOf(sam), text);
       await hint.waitFor({ state });
     }
     expect(sam.errors).toEqual([]);
@@ -275,7 +276,7 @@ describe('composer of the chat page (needs Chromium)', () => {
     await kim.openConversation('#general');
     await message.press('Enter');
     await page.getByRole('button', { name: 'Forward' }).click();
-    await page.getByLabel('To a room or a person').fill('dev');
+    await typeInto(page.getByLabel('To a room or a person'), 'dev');
     await page.keyboard.press('Enter');
     await page.getByRole('region', { name: 'Conversation with #devs' }).locator('blockquote').waitFor();
 
@@ -306,7 +307,7 @@ describe('composer of the chat page (needs Chromium)', () => {
 
   it('offers to send an overlong text as a file', async () => {
     const gus = await signUp('gus');
-    await composerOf(gus).fill('log line '.repeat(2_000));
+    await typeInto(composerOf(gus), 'log line '.repeat(2_000));
     await gus.page.getByRole('button', { name: 'Attach it as a text file' }).click();
     await gus.page.getByText('message.txt').first().waitFor();
     await gus.send('the log');

@@ -8,6 +8,7 @@ import { TimingsSchema } from '../../src/config/limits-schema.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const SOON = { timeout: 30_000 };
 
@@ -142,7 +143,7 @@ describe('a page', () => {
     for (const id of cluster.others(own)) cutPeers(id, 'both');
     await page.locator('.link-line', { hasText: 'Too few servers are running' }).waitFor();
     await ann.send('sent in the outage');
-    await composer.fill('still typing');
+    await typeInto(composer, 'still typing');
 
     for (const id of cluster.others(own)) cutPeers(id, 'none');
     await expect.poll(() => ann.connectionState(), SOON).toBe('connected');

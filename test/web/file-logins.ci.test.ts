@@ -13,6 +13,7 @@ import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { picture, silence } from './media-bytes.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'correct horse battery';
 const ARCHIVE = Buffer.from([0, 1, 2, 3, 255, 0]);
@@ -107,7 +108,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
     expect(signed).toContain('signature=');
 
     const field = ann.page.locator('.composer textarea');
-    await field.fill('see ');
+    await typeInto(field, 'see ');
     await ann.page.keyboard.insertText(signed);
     await until('the URL is bare', async () => (await field.inputValue()) === `see ${signed.split('&')[0]}`);
   });
@@ -119,8 +120,8 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
     await page.goto(archiveLink);
 
     await page.getByRole('button', { name: 'Sign in' }).first().click();
-    await page.getByLabel('Name').fill('ann');
-    await page.getByLabel('Password').fill(PASSWORD);
+    await typeInto(page.getByLabel('Name'), 'ann');
+    await typeInto(page.getByLabel('Password'), PASSWORD);
     const signIn = () => page.getByRole('button', { name: 'Sign in' }).last().click();
     expect(await downloaded(page, signIn)).toEqual([FILES[3]!.name, ARCHIVE]);
 
@@ -151,7 +152,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
         .last()
         .press('Enter');
       await page.getByRole('button', { name: 'Forward' }).click();
-      await page.getByLabel('To a room or a person').fill(to);
+      await typeInto(page.getByLabel('To a room or a person'), to);
       await page.keyboard.press('Enter');
       await page
         .getByRole('region', { name: `Conversation with ${to}` })

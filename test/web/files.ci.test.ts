@@ -14,6 +14,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { withPhoneExif, LATITUDE, silence } from './media-bytes.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const SVG_WITH_SCRIPT = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>';
 
@@ -115,7 +116,7 @@ describe.each(DEATHS_BY_DEPTH)('files on the chat page, with a %s node (needs Ch
       element.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
     }, SVG_WITH_SCRIPT);
     await ann.page.locator('.attached li').nth(1).waitFor();
-    await field.fill('two files');
+    await typeInto(field, 'two files');
     await field.press('Enter');
 
     const picture = ben.page.locator('.picture img');
@@ -135,7 +136,7 @@ describe.each(DEATHS_BY_DEPTH)('files on the chat page, with a %s node (needs Ch
       buffer: Buffer.from('yes'),
     });
     await ben.page.locator('.attached li').waitFor();
-    await ben.page.locator('.composer textarea').fill('here it is');
+    await typeInto(ben.page.locator('.composer textarea'), 'here it is');
     await ben.page.keyboard.press('Enter');
     const answer = ann.page.locator('.message', { hasText: 'answer.txt' });
     await answer.getByText('here it is').waitFor();
@@ -176,7 +177,7 @@ describe.each(DEATHS_BY_DEPTH)('files on the chat page, with a %s node (needs Ch
       await eva.page.locator('input[type=file]').setInputFiles(slow);
       await eva.send(`it is ${interruption}`);
       await eva.page.getByRole('progressbar').waitFor();
-      await field.fill('since');
+      await typeInto(field, 'since');
       if (interruption === 'removed') await eva.page.getByRole('button', { name: 'Cancel slow.txt' }).click();
       else await eva.page.reload();
       await until(

@@ -9,6 +9,7 @@ import { CLIENT, ConfigurableProvider } from '../support/identity-providers.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'plum-harbour-7';
 
@@ -53,8 +54,8 @@ async function signOnInNewBrowser(): Promise<void> {
 }
 
 async function link(account: string, password: string): Promise<void> {
-  await page.getByLabel('Name').fill(account);
-  await page.getByLabel('Password').fill(password);
+  await typeInto(page.getByLabel('Name'), account);
+  await typeInto(page.getByLabel('Password'), password);
   await button('Link and sign in').click();
 }
 

@@ -11,6 +11,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 describe('threads, pauses and deleted files (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -91,7 +92,7 @@ describe('threads, pauses and deleted files (needs Chromium)', () => {
     const thread = page.locator('.thread');
 
     for (const text of ['I do', 'One more question']) {
-      await thread.getByRole('textbox').fill(text);
+      await typeInto(thread.getByRole('textbox'), text);
       await page.keyboard.press('Enter');
       await thread.getByRole('button', { name: 'Unfollow thread' }).click();
       await thread.getByRole('button', { name: 'Follow thread', exact: true }).waitFor();

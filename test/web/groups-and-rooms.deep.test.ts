@@ -13,6 +13,7 @@ import { openDetails, openHeaderMenu } from './conversation-menu.ts';
 import { picture } from './media-bytes.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 } };
 const pictures = (...names: readonly string[]) =>
@@ -47,7 +48,7 @@ describe('group conversations and room changes (needs Chromium)', () => {
 
     await page.getByRole('button', { name: 'New message' }).click();
     const field = page.getByRole('combobox', { name: 'To one person, or several' });
-    await field.fill('Zoë');
+    await typeInto(field, 'Zoë');
     await field.press('Enter');
     // Typing on immediately loses no keys, and a name left in the field counts as a recipient.
     await page.keyboard.type('Ben Y');
@@ -65,11 +66,11 @@ describe('group conversations and room changes (needs Chromium)', () => {
     const conversation = decodeURIComponent(await page.evaluate(() => location.hash.slice(1)));
 
     // Search must not show the conversation's internal name, which contains a ~.
-    await page.getByRole('searchbox').fill('quinn');
+    await typeInto(page.getByRole('searchbox'), 'quinn');
     const found = page.getByRole('region', { name: 'Search results' });
     await found.getByRole('link', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
     expect(await found.innerText()).not.toContain('~');
-    await page.getByRole('searchbox').fill('');
+    await typeInto(page.getByRole('searchbox'), '');
     await ben.ask(`3|${conversation}|Where have you been?`);
 
     const question = page.locator('.message', { hasText: 'Where have' });
@@ -89,7 +90,7 @@ describe('group conversations and room changes (needs Chromium)', () => {
     await dan.createAccount();
     const { page } = dan;
     await page.getByRole('button', { name: 'New message' }).click();
-    await page.getByRole('combobox', { name: 'To one person, or several' }).fill('kim');
+    await typeInto(page.getByRole('combobox', { name: 'To one person, or several' }), 'kim');
     const other = page.getByRole('option', { name: 'kimberly' });
     await other.waitFor();
     // Do both in one task, so that the lookup has no reply yet.
@@ -119,7 +120,7 @@ describe('group conversations and room changes (needs Chromium)', () => {
     await page.getByText('Ben Yılmaz deleted this message.').waitFor();
 
     // A room in which nobody may write is archived.
-    await page.getByRole('textbox', { name: 'Message to #hut' }).fill('half a sentence');
+    await typeInto(page.getByRole('textbox', { name: 'Message to #hut' }), 'half a sentence');
     await ben.ask('room|#hut|writes|nobody');
     await page.getByText('This room is archived').waitFor();
     // The draft is still available.

@@ -12,6 +12,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { Accounts } from './lived-in/accounts.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 export const PASSWORD = 'plum-harbour-7';
 
@@ -95,8 +96,8 @@ export class GuestChat {
 
 export async function submitSignIn({ page, name }: Person): Promise<void> {
   await page.getByRole('button', { name: 'Sign in' }).first().click();
-  await page.getByLabel('Name').fill(name);
-  await page.getByLabel('Password').fill(PASSWORD);
+  await typeInto(page.getByLabel('Name'), name);
+  await typeInto(page.getByLabel('Password'), PASSWORD);
   await page.getByRole('button', { name: 'Sign in' }).last().click();
   await page.locator('nav').waitFor({ state: 'attached' });
 }

@@ -7,6 +7,7 @@ import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { GuestChat, PASSWORD, button } from './guest-chat.ts';
 import { withRepliesHeld } from './slow-link.ts';
+import { typeInto } from './typing.ts';
 
 describe('guests (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -82,7 +83,7 @@ describe('guests (needs Chromium)', () => {
       await ben.openConversation(name);
       await withRepliesHeld(ben.page, async () => {
         await ben.page.reload();
-        await ben.page.locator('.composer textarea').fill('the price is');
+        await typeInto(ben.page.locator('.composer textarea'), 'the price is');
         expect(await notice.textContent()).toBe('Guests may be reading here. Checking…');
       });
       await expect.poll(() => notice.textContent()).toBe(text);

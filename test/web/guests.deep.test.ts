@@ -9,6 +9,7 @@ import { GuestChat, PASSWORD, button, submitSignIn } from './guest-chat.ts';
 import { DEVICES } from './lived-in/visit.ts';
 import { clickTool } from './message-toolbar.ts';
 import type { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const dialog = ({ page }: Person): Locator => page.getByRole('dialog');
 const message = ({ page }: Person, hasText: string): Locator =>
@@ -60,7 +61,7 @@ it('Administration explains open and closed sign-up, and lists guests (needs Chr
   await rooms.waitFor();
   expect(await rooms.locator('option').allTextContents()).toEqual(['#first']);
   await see(mia, 'Guests who join can’t read this room’s earlier messages.');
-  await dialog(mia).getByLabel('Who is it for?').fill('the auditor');
+  await typeInto(dialog(mia).getByLabel('Who is it for?'), 'the auditor');
   await button(mia, 'Invite').click();
   await dialog(mia)
     .getByRole('listitem')
@@ -142,7 +143,7 @@ describe("a member's page (needs Chromium)", () => {
     await ben.openConversation('#strategy');
     await clickTool(message(ben, 'the secret plan'), 'More');
     await button(ben, 'Forward').click();
-    await dialog(ben).getByLabel('To a room or a person').fill('forwards');
+    await typeInto(dialog(ben).getByLabel('To a room or a person'), 'forwards');
     await notices(ben).toEqual(['A guest is in this room.']);
     await button(ben, 'Forward').click();
 
@@ -159,7 +160,7 @@ describe("a member's page (needs Chromium)", () => {
     for (const person of [mia, ben]) {
       await person.openConversation('#second');
       await person.page.locator('.member-count').click();
-      await dialog(person).getByRole('combobox').first().fill('dor');
+      await typeInto(dialog(person).getByRole('combobox').first(), 'dor');
     }
     const options = (person: Person) =>
       expect.poll(() => dialog(person).getByRole('option').locator('.grows').allTextContents());
@@ -255,16 +256,16 @@ describe("a guest's page (needs Chromium)", () => {
       .toContain('gabe');
 
     await clickTool(message(gabe, 'the public plan'), 'Reply');
-    await page.getByRole('textbox', { name: 'Your reply' }).fill('+1 from us');
+    await typeInto(page.getByRole('textbox', { name: 'Your reply' }), '+1 from us');
     await page.keyboard.press('Enter');
     await page.locator('.thread .message[data-id]', { hasText: '+1 from us' }).waitFor();
     await notices(gabe).toEqual([]);
 
-    await page.locator('.search input').fill('plan');
+    await typeInto(page.locator('.search input'), 'plan');
     await expect
       .poll(() => page.locator('.results .found .preview').allTextContents())
       .toEqual(['the public plan']);
-    await page.locator('.search input').fill('');
+    await typeInto(page.locator('.search input'), '');
 
     await gabe.openConversation('#strategy');
     await see(gabe, '#strategy does not exist');
@@ -318,7 +319,7 @@ describe("a guest's page (needs Chromium)", () => {
 
       const factor = page.locator('details', { hasText: 'Your second factor is off' });
       await factor.locator('summary').click();
-      await factor.getByLabel('Current password').fill(PASSWORD);
+      await typeInto(factor.getByLabel('Current password'), PASSWORD);
       await page.keyboard.press('Enter');
       expect(await mentionsIn('.enrolment')).toHaveLength(mentions);
       if (mentions === 0) expect(await mentionsIn('body')).toEqual([]);

@@ -8,6 +8,7 @@ import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { openHeaderMenu } from './conversation-menu.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
@@ -96,7 +97,7 @@ describe('headers and empty states (needs Chromium)', () => {
     await page.getByRole('dialog').getByText('#hut').click();
     await button(cleo, 'Join #hut').click();
     await button(cleo, 'Set a topic').click();
-    await page.getByRole('dialog').getByLabel('Topic').fill('Saturday');
+    await typeInto(page.getByRole('dialog').getByLabel('Topic'), 'Saturday');
     await button(cleo, 'Save').click();
     await button(cleo, 'Set a topic').waitFor({ state: 'detached' });
     await page.keyboard.press('Escape');

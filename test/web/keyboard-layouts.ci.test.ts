@@ -8,6 +8,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const MODIFIER_BITS = { Alt: 1, Option: 1, Ctrl: 2, AltGr: 3, Cmd: 4, Shift: 8 };
 
@@ -67,7 +68,7 @@ describe('keyboard layouts on the chat page (needs Chromium)', () => {
   beforeEach(async () => {
     await ann.page.evaluate(() => document.querySelector<HTMLDialogElement>('dialog[open]')?.close());
     await ann.page.locator('dialog').waitFor({ state: 'detached' });
-    await field().fill('');
+    await typeInto(field(), '');
   });
   afterAll(async () => {
     await browser?.close();
@@ -115,14 +116,14 @@ describe('keyboard layouts on the chat page (needs Chromium)', () => {
     ['French Mac', 'Cmd+Shift+Digit9', 'ç', '> a'],
     ['Spanish Mac', 'Cmd+KeyB', 'b', '**a**'],
   ])('%s: %s, reported as %s, formats %s', async (keyboard, press, key, formatted) => {
-    await field().fill('a');
+    await typeInto(field(), 'a');
     await field().selectText();
     await pressKey([keyboard, press, key]);
     expect(await field().inputValue()).toBe(formatted);
   });
 
   it('does not send an open block of code if AltGr is still down from a brace when Enter is pressed', async () => {
-    await field().fill('```\n  }');
+    await typeInto(field(), '```\n  }');
     await pressKey(['German Windows', 'AltGr+Enter', 'Enter']);
     expect(await field().inputValue()).toBe('```\n  }');
   });

@@ -13,6 +13,7 @@ import { openDetails } from './conversation-menu.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { withRepliesHeld } from './slow-link.ts';
+import { typeInto } from './typing.ts';
 
 describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -223,13 +224,13 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     for (const line of ['create|#fruit', '3|#fruit|apples', `3|${room}|pears`])
       await annElsewhere.askAll(line);
     const search = page.getByRole('searchbox');
-    await search.fill('pears');
+    await typeInto(search, 'pears');
     await page.locator('[aria-busy=false] .found').waitFor();
 
     await search.selectText();
     await typeAhead('apples{ArrowDown}\nyes\n');
     await untilSaved('apples', 'yes');
-    await search.fill('');
+    await typeInto(search, '');
   });
 
   it('a search result that is a reply leads the next words to its thread', async () => {
@@ -243,7 +244,7 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
 
     await typeAhead('plums{ArrowDown}\nyes\n');
     await untilSaved('first', 'plums?', 'yes');
-    await search.fill('');
+    await typeInto(search, '');
   });
 
   it('a second click takes a reaction back', async () => {

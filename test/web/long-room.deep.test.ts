@@ -8,6 +8,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { fillRoom } from './fill-room.ts';
 import { Person } from './person.ts';
 import { scrollToText } from './scroll-to-text.ts';
+import { typeInto } from './typing.ts';
 
 /**
  * Allowed jumps of the scroll position. A real bug would cause one for each of about a hundred loaded pages,
@@ -52,7 +53,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
   it('opens a search result in its context, and scrolls on from there without jumps', async () => {
     const gus = await joinAs('gus');
 
-    await gus.page.getByRole('searchbox').fill('line 5000');
+    await typeInto(gus.page.getByRole('searchbox'), 'line 5000');
     await gus.page.locator('.found', { hasText: 'line 5000' }).click();
     const found = gus.page.getByText('line 5000', { exact: true }).last();
     await until('the message is visible', () => found.isVisible());

@@ -10,6 +10,7 @@ import { picture } from './media-bytes.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { withRepliesHeld } from './slow-link.ts';
+import { typeInto } from './typing.ts';
 
 const DESKTOP = { viewport: { width: 1_280, height: 760 } };
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
@@ -214,7 +215,7 @@ describe('a message that is being sent (needs Chromium)', () => {
 
     let before: unknown;
     await withRepliesHeld(panel.page(), async () => {
-      await panel.locator('textarea').fill(text);
+      await typeInto(panel.locator('textarea'), text);
       await panel.getByRole('button', { name: 'Send', exact: true }).click();
       await panel.locator('.waiting').waitFor();
       before = await look();
@@ -265,7 +266,7 @@ describe("the sidebar's search field (needs Chromium)", () => {
     expect(fill).toBe('rgba(0, 0, 0, 0)');
 
     const field = page.getByRole('searchbox');
-    await field.fill('export');
+    await typeInto(field, 'export');
     const { width, height } = await boxOf(field);
     await field.click({ position: { x: width - 10, y: height / 2 } });
     expect(await field.inputValue()).toBe('');

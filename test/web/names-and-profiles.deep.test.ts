@@ -15,6 +15,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { openDetails } from './conversation-menu.ts';
 import { LATITUDE, withPhoneExif } from './media-bytes.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const HOUR_MS = 3_600_000;
@@ -62,13 +63,13 @@ describe('room display names and user profiles (needs Chromium)', () => {
     const { page } = ann;
 
     await button(ann, 'New room').click();
-    await page.getByLabel('Name', { exact: true }).fill('a|invited');
+    await typeInto(page.getByLabel('Name', { exact: true }), 'a|invited');
     await button(ann, 'Create').click();
     await page.locator('.problem', { hasText: 'The character | is not allowed here.' }).waitFor();
 
     // No address (the room's ASCII name) can be derived from this name, so the form asks for one.
-    await page.getByLabel('Name', { exact: true }).fill('日本語');
-    await page.locator('dialog input:invalid').fill('nihongo');
+    await typeInto(page.getByLabel('Name', { exact: true }), '日本語');
+    await typeInto(page.locator('dialog input:invalid'), 'nihongo');
     await button(ann, 'Create').click();
     await page
       .locator('[data-conversation="#nihongo"]')
@@ -89,13 +90,13 @@ describe('room display names and user profiles (needs Chromium)', () => {
 
     await openDetails(page);
     await page.getByRole('tab', { name: 'Settings' }).click();
-    await page.getByLabel('Name', { exact: true }).fill('<b>Büro</b>');
+    await typeInto(page.getByLabel('Name', { exact: true }), '<b>Büro</b>');
     await button(ann, 'Save').first().click();
     await cleo.page.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
     await cleo.page.getByText('ann named the room #<b>Büro</b>').waitFor();
 
     // A new address keeps the display name.
-    await page.getByLabel('Address, for links and IRC').fill('office');
+    await typeInto(page.getByLabel('Address, for links and IRC'), 'office');
     await button(ann, 'Save').last().click();
     const renamed = cleo.page.locator('[data-conversation="#office"]');
     await renamed.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
@@ -117,9 +118,9 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await tove.openConversation('#general');
     await page.reload();
     await page.locator('.message a[href$="%23cellar-new"]').waitFor();
-    await page.getByRole('searchbox').fill('rake in:shed');
+    await typeInto(page.getByRole('searchbox'), 'rake in:shed');
     await page.locator('.found', { hasText: '#shed-new' }).waitFor();
-    await page.getByRole('searchbox').fill('');
+    await typeInto(page.getByRole('searchbox'), '');
     // The space closes the list of suggestions.
     await tove.send('/msg #loft ');
     await page.locator('[data-conversation="#loft-new"]').waitFor();
@@ -180,14 +181,14 @@ describe('room display names and user profiles (needs Chromium)', () => {
 
     for (const name of ['vera.k', 'vera.x'])
       await page.locator('.message', { hasText: `Vera Klein (${name})` }).waitFor();
-    await page.getByPlaceholder('Search').fill('from:vera greetings');
+    await typeInto(page.getByPlaceholder('Search'), 'from:vera greetings');
     await page.getByText('@vera.k, @vera.x').waitFor();
-    await page.getByPlaceholder('Search').fill('');
+    await typeInto(page.getByPlaceholder('Search'), '');
 
     // The two unambiguous names become recipients, and the third stays in the field.
     await button(uma, 'New message').click();
     const field = page.getByRole('dialog').getByRole('combobox');
-    await field.fill('Ben Yılmaz, Vera Klein, vera.k');
+    await typeInto(field, 'Ben Yılmaz, Vera Klein, vera.k');
     await field.press('Enter');
     await page.getByText('Several people are called Vera Klein').waitFor();
     expect(await field.inputValue()).toBe('Vera Klein');
@@ -201,12 +202,12 @@ describe('room display names and user profiles (needs Chromium)', () => {
     const { page } = wim;
     await button(wim, 'New room').click();
     // The "a" is Cyrillic.
-    await page.getByLabel('Name', { exact: true }).fill('gener\u0430l');
-    await page.getByLabel('Address, for links and IRC').fill('other');
+    await typeInto(page.getByLabel('Name', { exact: true }), 'gener\u0430l');
+    await typeInto(page.getByLabel('Address, for links and IRC'), 'other');
     await button(wim, 'Create').click();
     await page.locator('.problem', { hasText: '#general' }).waitFor();
 
-    await page.getByLabel('Name', { exact: true }).fill('Große Halle');
+    await typeInto(page.getByLabel('Name', { exact: true }), 'Große Halle');
     await page.getByLabel('Address, for links and IRC').waitFor({ state: 'detached' });
     await button(wim, 'Create').click();
     await page.locator('[data-conversation="#grosse-halle"]').waitFor();
@@ -222,7 +223,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
   it('shows invitees of a new private room the messages sent before they accepted', async () => {
     const [nina, omar] = [await signUp('nina'), await signUp('omar')];
     await button(nina, 'New room').click();
-    await nina.page.getByLabel('Name', { exact: true }).fill('plans');
+    await typeInto(nina.page.getByLabel('Name', { exact: true }), 'plans');
     await nina.page.getByLabel('Only people who were invited').check();
     await button(nina, 'Create').click();
     await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
@@ -303,7 +304,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
       await fay.page.getByText('Saved.').waitFor();
       return /until (\S+Z)/.exec((await ben.askAll('people|@fay')).join())?.[1];
     };
-    await fay.page.getByLabel('Status', { exact: true }).fill('At lunch');
+    await typeInto(fay.page.getByLabel('Status', { exact: true }), 'At lunch');
     await fay.page.getByLabel('Clear status').selectOption('In 30 minutes');
     const expiry = await save();
     expect(expiry).toBeDefined();
@@ -311,7 +312,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await fay.page.keyboard.press('Escape');
     await fay.page.locator('dialog').waitFor({ state: 'detached' });
     await fay.openSettings('You');
-    await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
+    await typeInto(fay.page.getByLabel('Status', { exact: true }), 'At dinner');
     expect(await save()).toBe(expiry);
 
     await openDetails(gus.page);
@@ -384,9 +385,9 @@ describe('room display names and user profiles (needs Chromium)', () => {
 
     /** Types into the field, and expects exactly these suggestions. */
     const expectOptions = async (field: Locator, typed: string, names: string[]): Promise<void> => {
-      await field.fill(typed);
+      await typeInto(field, typed);
       await expect.poll(() => page.getByRole('option').locator('.name').allTextContents()).toEqual(names);
-      await field.fill('');
+      await typeInto(field, '');
     };
     const close = (): Promise<void> => dialog.getByRole('button', { name: 'Close', exact: true }).click();
     await expectOptions(page.getByRole('textbox', { name: 'Message to #general' }), '@zy', ['zyra']);
@@ -449,11 +450,11 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await page.keyboard.press('Escape');
 
     await button(lotte, 'New message').click();
-    await dialog.getByRole('combobox').fill('jun');
+    await typeInto(dialog.getByRole('combobox'), 'jun');
     await expect
       .poll(() => dialog.getByRole('option').locator('.grows').allTextContents())
       .toEqual(['Jun Parkjpark', 'junbot Bot']);
-    await dialog.getByRole('combobox').fill('Jun Park');
+    await typeInto(dialog.getByRole('combobox'), 'Jun Park');
     await button(lotte, 'Write').click();
     await page.locator('[data-conversation="jpark"]').waitFor();
     expect(lotte.errors).toEqual([]);
@@ -491,7 +492,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
 
     const page = await (await browser.newContext()).newPage();
     await page.goto(link);
-    await page.getByLabel('Name', { exact: true }).fill('lou');
+    await typeInto(page.getByLabel('Name', { exact: true }), 'lou');
     await page.getByRole('button', { name: 'Create account' }).click();
     await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
   });

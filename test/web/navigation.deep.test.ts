@@ -12,6 +12,7 @@ import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
+import { typeInto } from './typing.ts';
 
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
 /** The messages with this text that the cluster has confirmed. Only those have an ID. */
@@ -113,7 +114,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
     // The two known users are added, and the unknown name stays in the field.
     await button(fay, '1 member').click();
     const field = page.getByRole('combobox', { name: /^Add people/ });
-    await field.fill('ben yilmaz, nobody, @carla');
+    await typeInto(field, 'ben yilmaz, nobody, @carla');
     await button(fay, 'Add').click();
     await page.getByText('No one is called nobody.').waitFor();
     expect(await field.inputValue()).toBe('nobody');
@@ -168,8 +169,8 @@ describe('finding and joining conversations (needs Chromium)', () => {
   it('shows search results in the wide pane, and returns to the conversation when they are closed', async () => {
     const sam = await signUp('sam');
     const { page } = sam;
-    await composerOf(sam).fill('half a thought');
-    await page.getByRole('searchbox').fill('stove');
+    await typeInto(composerOf(sam), 'half a thought');
+    await typeInto(page.getByRole('searchbox'), 'stove');
     const results = page.locator('main').getByRole('region', { name: 'Search results' });
     await until('both messages are found', async () => (await results.locator('.found').count()) === 2);
     // This is wider than the sidebar.
@@ -194,7 +195,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
   it('does not open a result of the previous search with Enter', async () => {
     const tim = await signUp('tim');
     const { page } = tim;
-    await page.getByRole('searchbox').fill('gas');
+    await typeInto(page.getByRole('searchbox'), 'gas');
     await page.locator('[aria-busy=false] .found').first().waitFor();
     // Both events come before the next search can end.
     await page.getByRole('searchbox').evaluate(async (field: HTMLInputElement) => {
@@ -236,7 +237,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
     const { page } = pia;
     await pia.createAccount();
     await page.getByRole('link', { name: 'All conversations' }).tap();
-    await page.getByRole('searchbox').fill('gas');
+    await typeInto(page.getByRole('searchbox'), 'gas');
     const result = page.locator('.found', { hasText: 'the gas stove' });
     await result.tap();
     await savedMessage(pia, 'the gas stove').waitFor();
@@ -308,7 +309,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
       const { page } = await signUp('wes');
       const list = page.locator('.results .activity');
       const rooms = list.locator('.entry:not(.found)');
-      await page.getByRole('searchbox').fill('client');
+      await typeInto(page.getByRole('searchbox'), 'client');
       await list.locator('[aria-busy=false] .found').first().waitFor();
       expect(await rooms.count()).toBe(5);
       await list.getByRole('button', { name: 'Show more' }).click();
@@ -325,7 +326,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
       await list.waitFor();
       expect(await scrollTopOf(list)).toBe(position);
 
-      await page.getByRole('searchbox').fill('clien');
+      await typeInto(page.getByRole('searchbox'), 'clien');
       await expect.poll(() => rooms.count()).toBe(5);
       expect(await scrollTopOf(list)).toBe(0);
     });
@@ -336,7 +337,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
       await page.getByRole('button', { name: 'Emoji' }).last().click();
       const emoji = page.locator('.emoji-picker .all');
       await scrollDown(emoji);
-      await page.locator('.emoji-picker input').fill('a');
+      await typeInto(page.locator('.emoji-picker input'), 'a');
       await expect.poll(() => scrollTopOf(emoji)).toBe(0);
       await page.keyboard.press('Escape');
       await page.keyboard.press('Escape');
@@ -344,7 +345,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
       await button(xia, 'All rooms').click();
       const rooms = page.locator('.directory');
       await scrollDown(rooms);
-      await page.getByRole('dialog').getByRole('searchbox').fill('client');
+      await typeInto(page.getByRole('dialog').getByRole('searchbox'), 'client');
       await expect.poll(() => scrollTopOf(rooms)).toBe(0);
 
       await page.setViewportSize({ width: 390, height: 844 });

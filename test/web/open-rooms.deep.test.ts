@@ -11,6 +11,7 @@ import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
@@ -181,7 +182,7 @@ describe('open rooms before joining (needs Chromium)', () => {
   it('finds a message of an open room, and opens it', async () => {
     const { user, page, stove, row, joinButton } = await setUp();
 
-    await page.getByPlaceholder('Search').fill(stove);
+    await typeInto(page.getByPlaceholder('Search'), stove);
     await page.keyboard.press('Enter');
     await page.locator('.found').filter({ hasText: stove }).click();
     await row(`Who has ${stove}?`).waitFor();

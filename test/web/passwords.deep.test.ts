@@ -8,6 +8,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'plum|harbour-7';
 const LIST = '**/common-passwords-*';
@@ -38,7 +39,7 @@ describe('passwords on the chat page (needs Chromium)', () => {
   /** Types into the visible field with this label, and presses Enter. */
   async function submit(label: string, text: string): Promise<void> {
     const field = ann.page.getByLabel(label).filter({ visible: true });
-    await field.fill(text);
+    await typeInto(field, text);
     await field.press('Enter');
   }
 
@@ -59,7 +60,7 @@ describe('passwords on the chat page (needs Chromium)', () => {
 
   it('accepts no new password while the list cannot load', async () => {
     await ann.page.route(LIST, (route) => route.abort());
-    await ann.page.getByLabel('Name').fill('ann');
+    await typeInto(ann.page.getByLabel('Name'), 'ann');
     await submit('Password', PASSWORD);
     await shows('The password couldn’t be checked.');
     await ann.page.unroute(LIST);
@@ -80,14 +81,14 @@ describe('passwords on the chat page (needs Chromium)', () => {
   it("refuses the team's name", async () => {
     await operate('/settings', { teamName: 'Acme Labs' });
     const form = await openSetting(ann, 'Change your password');
-    await form.getByLabel('Current password').fill(PASSWORD);
+    await typeInto(form.getByLabel('Current password'), PASSWORD);
     await submit('New password', 'AcmeLabs2024!');
     await shows('Your password can’t be the name of this chat.');
   });
 
   it('refuses a common password in the settings, and after a one-time password', async () => {
     const form = await openSetting(ann, 'Change your password');
-    await form.getByLabel('Current password').fill(PASSWORD);
+    await typeInto(form.getByLabel('Current password'), PASSWORD);
     await submit('New password', 'football');
     await shows('This password is too easy to guess.');
 
@@ -104,7 +105,7 @@ describe('passwords on the chat page (needs Chromium)', () => {
   it('removes the email address only with the right password, and stays signed in', async () => {
     await operate('/people/ann/address', { mail: 'ann@example.com' });
     const form = await openSetting(ann, 'Email address');
-    await form.getByLabel('Email address').fill('');
+    await typeInto(form.getByLabel('Email address'), '');
     await submit('Current password', 'wrong');
     await shows('Your current password is incorrect.');
     await cluster.untilLogged('n1', '"event":"login-failed"');
@@ -125,7 +126,7 @@ describe('passwords on the chat page (needs Chromium)', () => {
     await confirmDeletion(form);
     await shows('Your current password is incorrect.');
 
-    await form.getByLabel('Current password').fill(PASSWORD);
+    await typeInto(form.getByLabel('Current password'), PASSWORD);
     await confirmDeletion(form);
     await ann.page.locator('.sign-in').waitFor();
     await cluster.untilLogged('n1', 'the account ann was deleted');
@@ -160,8 +161,8 @@ describe('passwords on the chat page (needs Chromium)', () => {
       serviceWorkers: 'block',
     });
     await page.route(LIST, (route) => route.fulfill({ json: [] }));
-    await page.getByLabel('Name').fill('eva');
-    await page.getByLabel('Passwort').fill('football');
+    await typeInto(page.getByLabel('Name'), 'eva');
+    await typeInto(page.getByLabel('Passwort'), 'football');
     await page.getByLabel('Passwort').press('Enter');
     await page.getByText('Dieses Passwort ist zu leicht zu erraten.').waitFor();
   });

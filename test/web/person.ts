@@ -3,6 +3,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { addSlowLink } from './slow-link.ts';
+import { typeInto } from './typing.ts';
 
 /**
  * What Chromium logs by itself when a connection fails. The last is for a line that is sent while its
@@ -53,8 +54,8 @@ export class Person {
   }
 
   async createAccount(password = ''): Promise<void> {
-    await this.page.getByLabel('Name').fill(this.name);
-    await this.page.getByLabel('Password').fill(password);
+    await typeInto(this.page.getByLabel('Name'), this.name);
+    await typeInto(this.page.getByLabel('Password'), password);
     await this.page.getByRole('button', { name: 'Create account' }).click();
     // On a phone, the first room may hide the sidebar immediately.
     await this.page.locator('nav').waitFor({ state: 'attached' });
@@ -68,7 +69,7 @@ export class Person {
 
   async signIn(): Promise<void> {
     await this.page.getByRole('button', { name: 'Sign in' }).first().click();
-    await this.page.getByLabel('Name').fill(this.name);
+    await typeInto(this.page.getByLabel('Name'), this.name);
     await this.page.getByRole('button', { name: 'Sign in' }).last().click();
     // On a phone, the first room may hide the sidebar immediately.
     await this.page.locator('nav').waitFor({ state: 'attached' });
@@ -83,7 +84,7 @@ export class Person {
   }
 
   async send(text: string): Promise<void> {
-    await this.#write(text);
+    await typeInto(this.page.getByRole('textbox', { name: /^Message to/ }), text);
 
     // On a phone, Enter begins a new line.
     const isPhone = await this.page.evaluate(() => matchMedia('(pointer: coarse)').matches);
@@ -91,25 +92,10 @@ export class Person {
     else await this.page.keyboard.press('Enter');
   }
 
-  /** Puts a text into the message field. A user types at once if that has the focus, without a click. */
-  async #write(text: string): Promise<void> {
-    const field = this.page.getByRole('textbox', { name: /^Message to/ });
-    const isReady = await field.evaluate(
-      (it: HTMLTextAreaElement) => it === document.activeElement && it.value === '' && !it.readOnly,
-    );
-    if (!isReady) return field.fill(text);
-
-    // `fill` would select the field anew, and so hide that it has lost its caret. The rest of the text comes
-    // in one piece, because it may be long, or have line breaks.
-    const [first = '', ...rest] = text;
-    await this.page.keyboard.type(first);
-    if (rest.length > 0) await this.page.keyboard.insertText(rest.join(''));
-  }
-
   /** Sends the open dialog _Forward_ to the user's notes, which are their conversation with themselves. */
   async forwardToNotes(): Promise<void> {
     const dialog = this.page.getByRole('dialog', { name: 'Forward' });
-    await dialog.getByLabel('To a room or a person').fill(this.name);
+    await typeInto(dialog.getByLabel('To a room or a person'), this.name);
     await dialog.locator('.targets label', { hasText: this.name }).first().click();
     await dialog.getByRole('button', { name: 'Forward', exact: true }).click();
     await this.page.locator(`[data-conversation="${this.name}" i]`).waitFor();

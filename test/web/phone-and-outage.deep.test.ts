@@ -7,6 +7,7 @@ import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 
@@ -88,7 +89,7 @@ describe('the chat page on a phone (needs Chromium)', () => {
   it('shows search results with author and year, below buttons that change the filters', async () => {
     const { page } = await signUp('dora');
     const field = page.getByPlaceholder('Search');
-    await field.fill('stove from:ben');
+    await typeInto(field, 'stove from:ben');
     expect(await page.locator('.found .head').first().textContent()).toMatch(/^ben #shed .*20\d\d/);
 
     await page.getByRole('button', { name: 'Links' }).tap();
@@ -103,7 +104,7 @@ describe('the chat page on a phone (needs Chromium)', () => {
     const [reader, searcher] = [await signUp('emil'), await signUp('fay')];
     await cluster.kill('n1');
     await reader.openConversation('#shed');
-    await searcher.page.getByPlaceholder('Search').fill('stove');
+    await typeInto(searcher.page.getByPlaceholder('Search'), 'stove');
     for (const { page } of [reader, searcher])
       await page.locator('main').getByText('No server can be reached. This will load when').waitFor();
 

@@ -13,6 +13,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
 import { connectRaw } from './raw-commands.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const lines = (count: number, text = 'line'): readonly string[] =>
@@ -286,7 +287,7 @@ describe('read marks and signing out (needs Chromium)', () => {
 
     // Three messages arrive in the room while the thread covers it.
     await page.getByRole('button', { name: /^2 replies/ }).tap();
-    await page.getByRole('textbox', { name: 'Your reply' }).fill('I do');
+    await typeInto(page.getByRole('textbox', { name: 'Your reply' }), 'I do');
     await write(...lines(3));
     await page.getByRole('button', { name: 'Send', exact: true }).tap();
     await page.locator('.thread .message[data-id]', { hasText: 'I do' }).waitFor();
@@ -400,7 +401,7 @@ describe('read marks and signing out (needs Chromium)', () => {
     await until('the title counts all', async () => (await titleWithoutPlace(page)) === '(122) Conclave');
 
     const field = page.getByRole('textbox', { name: /^Message to/ });
-    await field.fill('a draft');
+    await typeInto(field, 'a draft');
     await field.press('Shift+Escape');
     expect(await field.inputValue()).toBe('a draft');
     await untilAllRead(reader, asReader);
@@ -430,9 +431,9 @@ describe('read marks and signing out (needs Chromium)', () => {
     await escapeCloses('dialog');
 
     // The suggestions for a mention, and the editor of the reader's own message.
-    await field.fill('@');
+    await typeInto(field, '@');
     await escapeCloses('.composer [role=listbox]');
-    await field.fill('');
+    await typeInto(field, '');
     await field.press('ArrowUp');
     await escapeCloses('.composer .editing');
 
@@ -447,7 +448,7 @@ describe('read marks and signing out (needs Chromium)', () => {
     // An Escape that belongs to an input method, and one that clears the search.
     await field.dispatchEvent('keydown', { key: 'Escape', isComposing: true, bubbles: true });
     const search = page.getByRole('searchbox');
-    await search.fill('x');
+    await typeInto(search, 'x');
     await search.press('Escape');
     await field.waitFor();
     expect([await search.inputValue(), await titleWithoutPlace(page)]).toEqual(['', '• Conclave']);
@@ -503,7 +504,7 @@ describe('read marks and signing out (needs Chromium)', () => {
 
     // Of two more tabs, one stays open, and the other closes with a draft.
     const [open, closed] = [await tab(), await tab()];
-    await closed.page.getByRole('textbox', { name: /^Message to/ }).fill('a draft');
+    await typeInto(closed.page.getByRole('textbox', { name: /^Message to/ }), 'a draft');
     await closed.page.close({ runBeforeUnload: true });
 
     await reader.openSettings('Account');

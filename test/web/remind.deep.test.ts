@@ -8,6 +8,7 @@ import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 let cluster: RealCluster;
 let browser: Browser;
@@ -51,7 +52,7 @@ const composer = () => page.locator('.composer textarea').last();
 
 /** Types a command, and presses Enter without waiting for its dialog. */
 async function remind(words: string, enters: number): Promise<void> {
-  await composer().fill(`/remind ${words}`);
+  await typeInto(composer(), `/remind ${words}`);
   for (let pressed = 0; pressed < enters; pressed += 1) await page.keyboard.press('Enter');
 }
 
@@ -97,7 +98,7 @@ describe('/remind (needs Chromium)', () => {
 
   it('is not posted by Enter if another text has landed above it', async () => {
     const text = 'a caption\n/remind me to see the doctor';
-    await composer().fill(text);
+    await typeInto(composer(), text);
     await page.keyboard.press('Enter');
     await page.getByText('/remind works only at the start').waitFor();
 
@@ -107,7 +108,7 @@ describe('/remind (needs Chromium)', () => {
 
   it('does not offer a note again that already waits in Later', async () => {
     await remind('me tomorrow', 1);
-    await dialog().locator('textarea').fill('see the doctor');
+    await typeInto(dialog().locator('textarea'), 'see the doctor');
     cluster.signal('n1', 'SIGSTOP');
     await page.keyboard.press('Enter');
     await until('the command has left the composer', async () => (await composer().inputValue()) === '');
@@ -139,7 +140,7 @@ describe('/remind (needs Chromium)', () => {
     await cached.openConversation(here);
     await page.evaluate(() => navigator.serviceWorker.ready.then(() => null));
     await page.reload();
-    await composer().fill('/remind me to resign tomorrow');
+    await typeInto(composer(), '/remind me to resign tomorrow');
 
     await page.context().setOffline(true);
     await page.reload();
@@ -167,7 +168,7 @@ describe('a timer from the composer (needs Chromium)', () => {
   it('moves its text to Later while the node is silent, and takes a second text', async () => {
     cluster.signal('n1', 'SIGSTOP');
     for (const text of ['first post', 'second post', '/remind me to call in 2 hours']) {
-      await composer().fill(text);
+      await typeInto(composer(), text);
       if (text.startsWith('/')) await page.keyboard.press('Enter');
       else await button('Send later').click();
       await dialog().locator('[type=submit]').click();
@@ -186,7 +187,7 @@ describe('a timer from the composer (needs Chromium)', () => {
 
   it('gets the warnings of a sent message, also when it is edited in Later', async () => {
     const warning = /zoe is not in this conversation, and won’t be notified\. @nemo will notify nobody/;
-    await composer().fill('@zoe and @nemo, *look*');
+    await typeInto(composer(), '@zoe and @nemo, *look*');
     await button('Send later').click();
     await dialog().getByText(warning).waitFor();
     await dialog().getByText('one star').waitFor();

@@ -3,6 +3,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { LANGUAGES } from '../../src/web/chat/i18n/say.ts';
 import { openHeaderMenu } from './conversation-menu.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
+import { typeInto } from './typing.ts';
 
 type Shoot = (page: Page, name: string) => Promise<void>;
 
@@ -32,7 +33,7 @@ async function takeLanguage(
   const [{ http }] = cluster.config.nodes as readonly [RealCluster['config']['nodes'][number]];
   await page.goto(`http://${formatAddress(http)}/`);
 
-  await page.locator('form input').first().fill(`Zoë ${name}`);
+  await typeInto(page.locator('form input').first(), `Zoë ${name}`);
   await shoot(page, `${name}-1-sign-in`);
   await page.locator('form .primary').click();
   await page.locator('.composer textarea').waitFor({ state: 'attached' });
@@ -63,7 +64,7 @@ async function takeLanguage(
   await open(page.locator('.account'), '6-settings');
 
   await list.first().locator('.round').last().click();
-  await page.locator('dialog input:not([type=radio])').fill(`Hut ${name}`);
+  await typeInto(page.locator('dialog input:not([type=radio])'), `Hut ${name}`);
   await shoot(page, `${name}-7-new-room`);
   await page.keyboard.press('Enter');
   await page
@@ -75,7 +76,7 @@ async function takeLanguage(
   await shoot(page, `${name}-8-menu`);
   await open(page.locator('.menu .item:has(.icon-info)'), '8-room');
 
-  await page.locator('.composer textarea').fill('**1**');
+  await typeInto(page.locator('.composer textarea'), '**1**');
   await page.locator('.composer .send').click();
   await page.locator('.message[data-id]').waitFor();
   await page.locator('.message').first().focus();

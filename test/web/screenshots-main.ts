@@ -11,6 +11,7 @@ import { Person } from './person.ts';
 import { takeForDocs } from './screenshots-docs.ts';
 import { useFontsForDocs } from './screenshots-fonts.ts';
 import { takeTranslations } from './screenshots-languages.ts';
+import { typeInto } from './typing.ts';
 
 const DESKTOP = { width: 1180, height: 760 };
 const PHONE = { width: 390, height: 760 };
@@ -79,7 +80,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
 
   await ann.page.getByRole('button', { name: 'New room' }).click();
   await shoot(ann.page, '04-new-room');
-  await ann.page.getByLabel('Name', { exact: true }).fill('saturday');
+  await typeInto(ann.page.getByLabel('Name', { exact: true }), 'saturday');
   await ann.page.getByRole('button', { name: 'Create' }).click();
   await ann.page.getByRole('region', { name: 'Conversation with #saturday' }).waitFor();
   await ann.send('Everybody who comes along, please join here.');
@@ -96,7 +97,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await carla.send('هل نلتقي عند المحطة؟ I can be there at 7.');
 
   await openDetails(ann.page);
-  await ann.page.getByLabel('Topic').fill('Hut weekend: train 7:12, platform 4');
+  await typeInto(ann.page.getByLabel('Topic'), 'Hut weekend: train 7:12, platform 4');
   await ann.page.getByRole('button', { name: 'Save', exact: true }).click();
   await ann.page.getByText('Saved.').waitFor();
   await shoot(ann.page, '06-about-room');
@@ -132,12 +133,12 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   );
   await shoot(long.page, '10-long-names-dark');
 
-  await ann.page.getByRole('searchbox').fill('train');
+  await typeInto(ann.page.getByRole('searchbox'), 'train');
   await ann.page.getByRole('region', { name: 'Search results' }).getByText('The train leaves').waitFor();
   await shoot(ann.page, '11-search');
   await ann.page.getByRole('region', { name: 'Search results' }).getByText('The train leaves').click();
   await shoot(ann.page, '11-found');
-  await ann.page.getByRole('searchbox').fill('');
+  await typeInto(ann.page.getByRole('searchbox'), '');
 
   await ann.openConversation('ben');
   await ann.page.getByRole('textbox', { name: 'Message to ben' }).press('ArrowUp');

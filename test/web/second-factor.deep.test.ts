@@ -22,6 +22,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { fakePushManager } from './fake-push-manager.ts';
 import { LinkProxy } from './link-proxy.ts';
 import { clientIdsOf, hasLogin } from './logins.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'plum|harbour-7';
 const NEW_PASSWORD = 'quince-harbour-8';
@@ -134,13 +135,13 @@ const composer = (tab = page) => tab.getByRole('textbox', { name: /^Message to/ 
 
 async function enter(label: string, text: string, tab = page): Promise<void> {
   const field = tab.getByRole('textbox', { name: label });
-  await field.fill(text);
+  await typeInto(field, text);
   await field.press('Enter');
 }
 
 async function signIn(password = PASSWORD, tab = page): Promise<void> {
   await tab.getByRole('button', { name: 'Sign in', exact: true }).first().click();
-  await tab.getByLabel('Name').fill(name);
+  await typeInto(tab.getByLabel('Name'), name);
   await enter('Password', password, tab);
 }
 
@@ -245,7 +246,7 @@ describe('the second factor in the settings', () => {
     await tab.locator('.message[data-id]', { hasText: 'still here' }).waitFor();
     for (const id of oldIds) expect(await hasLogin(cluster, id)).toBe(false);
 
-    await page.getByRole('textbox', { name: 'Current password' }).fill(PASSWORD);
+    await typeInto(page.getByRole('textbox', { name: 'Current password' }), PASSWORD);
     await button('Turn off').click();
     await enterWrongCode();
     const ids = await clientIdsOf({ page });
@@ -347,7 +348,7 @@ describe('a required second factor', () => {
     }
 
     name += 'b';
-    await page.getByLabel('Name').fill(name);
+    await typeInto(page.getByLabel('Name'), name);
     await enter('Password', PASSWORD);
     await enterWrongCode();
     await enrolInDialog();
@@ -360,7 +361,7 @@ describe('a required second factor', () => {
   it('gets a new seed after another user of the tab has begun a sign-up with that name', async () => {
     await duringTest('settings secondFactor=all', 'settings secondFactor=optional');
     name += 'b';
-    await page.getByLabel('Name').fill(name);
+    await typeInto(page.getByLabel('Name'), name);
     await enter('Password', NEW_PASSWORD);
     const seen = await page.getByLabel('Setup key').inputValue();
     await page.keyboard.press('Escape');
@@ -388,7 +389,7 @@ describe('a required second factor', () => {
     await tab.close();
     for (const text of ['open 1', 'open 2']) await enter('Message to', text);
     await untilText('closed 2');
-    await composer().fill('a draft');
+    await typeInto(composer(), 'a draft');
     await duringTest('settings secondFactor=all', 'settings secondFactor=optional');
     link.set('open');
 
@@ -454,7 +455,7 @@ describe('loginDays', () => {
       await expectPush(signIn);
       await duringTest(`settings loginDays=${days}`, 'settings loginDays=0');
       await page.goto(`${site}/#${name}`);
-      await composer().fill('a draft');
+      await typeInto(composer(), 'a draft');
 
       await page.clock.fastForward(hours * HOUR_MS);
       await page.locator('.link-line.connected').waitFor({ state: 'attached' });
@@ -490,7 +491,7 @@ describe('loginDays', () => {
     for (const it of [page, tab]) await it.reload();
     await until('the deadline is loaded', () => endsMs > 0);
     await tab.goto(`${site}/#${name}`);
-    await composer(tab).fill('a draft');
+    await typeInto(composer(tab), 'a draft');
     const [oldEndsMs, oldIds] = [endsMs, await clientIdsOf({ page })];
 
     await reminder().click();

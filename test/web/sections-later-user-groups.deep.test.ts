@@ -14,6 +14,7 @@ import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = {
   viewport: { width: 360, height: 740 },
@@ -118,7 +119,7 @@ describe('sections (needs Chromium)', () => {
 
     await run(terminal, 'star|#zoo|yes');
     await button('Rename or remove __proto__').press('Enter');
-    await dialog().getByLabel('Name').fill('Rooms');
+    await typeInto(dialog().getByLabel('Name'), 'Rooms');
     await page.keyboard.press('Enter');
     await closed();
     await button('__proto__').waitFor({ state: 'detached' });
@@ -198,7 +199,7 @@ describe('Later (needs Chromium)', () => {
 
   it('schedules a prepared text once, and keeps a repeat in its time zone', async () => {
     const typed = `@Tom Lee${count} @here a|b\\n\n`;
-    await composer().fill(typed);
+    await typeInto(composer(), typed);
     await button('Send later').press('Enter');
     await page.getByLabel('Custom time').check();
     await page.getByLabel('Date and time').fill('2020-01-01T09:00');
@@ -264,7 +265,7 @@ describe('Later (needs Chromium)', () => {
     await other.getByText('A message is scheduled for').waitFor();
 
     cluster.signal('n1', 'SIGSTOP');
-    await composer().fill('too early');
+    await typeInto(composer(), 'too early');
     await button('Send later').click();
     await page.getByLabel('Custom time').check();
     await page.getByLabel('Date and time').fill('2020-01-01T09:00');
@@ -305,7 +306,7 @@ describe('Later (needs Chromium)', () => {
     };
 
     await button('Edit', item('first')).click();
-    await dialog().getByRole('textbox', { name: 'Message' }).fill('better words');
+    await typeInto(dialog().getByRole('textbox', { name: 'Message' }), 'better words');
     await sendOnPhone('first');
     await button('Schedule').click();
     await dialog().getByText('Too late.').waitFor();
@@ -339,7 +340,7 @@ describe('user groups (needs Chromium)', () => {
     await run(await cluster.connect('n1'), '1|zoe');
     await button('All people').click();
     await page.getByRole('tab', { name: 'User groups' }).click();
-    await page.getByLabel('New user group').fill('@oncall');
+    await typeInto(page.getByLabel('New user group'), '@oncall');
     await page.keyboard.press('Enter');
     await button('Leave @oncall').waitFor();
     expect(await button('Edit @oncall').count()).toBe(0);
@@ -351,7 +352,7 @@ describe('user groups (needs Chromium)', () => {
     await button('All people', admin.page).tap();
     await admin.page.getByRole('tab', { name: 'User groups' }).tap();
     await button('Edit @oncall', admin.page).tap();
-    await admin.page.getByRole('combobox').fill('zoe, ada');
+    await typeInto(admin.page.getByRole('combobox'), 'zoe, ada');
     await admin.page.keyboard.press('Enter');
     await button('Remove ada', admin.page).tap();
     await button('Join @oncall', admin.page).waitFor();
@@ -374,7 +375,7 @@ describe('user groups (needs Chromium)', () => {
     await expectAccessible();
 
     await button('Send later').click();
-    await dialog().getByRole('textbox', { name: 'Message' }).fill('@oncall stand-up');
+    await typeInto(dialog().getByRole('textbox', { name: 'Message' }), '@oncall stand-up');
     await dialog().getByText('zoe is not in this conversation, and won’t be notified.').waitFor();
     await page.keyboard.press('Escape');
 

@@ -9,6 +9,7 @@ import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { openDetails, openHeaderMenu } from './conversation-menu.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 /** `#room10` to `#room49`, which sort by their numbers. */
@@ -176,7 +177,7 @@ describe('unread conversations out of view (needs Chromium)', () => {
     await page.getByRole('link', { name: 'Activity' }).tap();
     await back.getByText('2').tap();
 
-    await page.getByRole('searchbox').fill('room');
+    await typeInto(page.getByRole('searchbox'), 'room');
     await page.getByRole('button', { name: 'All conversations 2 new for you' }).tap();
     await page.getByRole('heading', { name: 'Unread' }).waitFor();
   });
@@ -223,7 +224,7 @@ describe("the sidebar's position (needs Chromium)", () => {
     await row('#room49').scrollIntoViewIfNeeded();
     const before = await scrollTopOf(page);
 
-    await page.getByRole('searchbox').fill('news');
+    await typeInto(page.getByRole('searchbox'), 'news');
     await page.getByRole('region', { name: 'Search results' }).waitFor();
     await page.keyboard.press('Escape');
     await page.locator('main textarea:focus').waitFor();
@@ -262,7 +263,7 @@ describe('the header of a room (needs Chromium)', () => {
     await page.getByRole('button', { name: '2 members', exact: true }).waitFor();
 
     await page.keyboard.press('Control+k');
-    await dialog.getByRole('combobox').fill('zed');
+    await typeInto(dialog.getByRole('combobox'), 'zed');
     await expect
       .poll(() => dialog.locator('li:has(.avatar) .name').allTextContents())
       .toEqual(['zed1', 'zed2 Deactivated']);

@@ -19,6 +19,7 @@ import {
   untilSignInScreen,
 } from './logins.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const WARNING = /no server confirmed that your login has ended/;
 
@@ -125,7 +126,7 @@ describe('signing out (needs Chromium)', () => {
     await phone.person.openSettings('Account');
     await phone.person.page.locator('summary', { hasText: 'Your devices' }).waitFor();
     await phone.person.page.locator('summary', { hasText: 'Change your password' }).click();
-    await phone.person.page.getByLabel('New password').fill('plum|harbour-7');
+    await typeInto(phone.person.page.getByLabel('New password'), 'plum|harbour-7');
     await phone.expectRenewal(() => phone.person.page.keyboard.press('Enter'));
     expect([ann.person, phone.person, tab].flatMap(({ errors }) => errors)).toEqual([]);
   });

@@ -19,6 +19,7 @@ import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until, within } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { clientIdsOf, hasLogin } from './logins.ts';
+import { typeInto } from './typing.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const hasIrssi = ['tmux', 'irssi'].every((program) => spawnSync('which', [program]).status === 0);
@@ -152,7 +153,7 @@ describe('single sign-on and password reset in the browser', () => {
     expect(await page.getByText('Change your password').count()).toBe(0);
     await page.getByText('App passwords', { exact: true }).click();
     const createAppPassword = async (name: string): Promise<string> => {
-      await page.getByLabel('Name of the program').fill(name);
+      await typeInto(page.getByLabel('Name of the program'), name);
       await button('Create').click();
       return page.getByLabel(`The password for ${name}`).inputValue();
     };
@@ -211,14 +212,14 @@ describe('single sign-on and password reset in the browser', () => {
 
     const bobsPage = await newPage();
     await button('Sign in', bobsPage).first().click();
-    await bobsPage.getByLabel('Name').fill('bob');
-    await bobsPage.getByLabel('Password').fill('long forgotten');
+    await typeInto(bobsPage.getByLabel('Name'), 'bob');
+    await typeInto(bobsPage.getByLabel('Password'), 'long forgotten');
     await button('Sign in', bobsPage).last().click();
 
     await openAccount(bobsPage);
     await bobsPage.getByText('Email address').first().click();
-    await bobsPage.getByLabel('Email address').fill('bob@example.com');
-    await bobsPage.getByLabel('Current password').filter({ visible: true }).fill('long forgotten');
+    await typeInto(bobsPage.getByLabel('Email address'), 'bob@example.com');
+    await typeInto(bobsPage.getByLabel('Current password').filter({ visible: true }), 'long forgotten');
     await button('Save', bobsPage).click();
     await bobsPage.getByText('Open the link that was sent to bob@example.com').waitFor();
     const confirmationPage = await bobsPage.context().newPage();
@@ -231,7 +232,7 @@ describe('single sign-on and password reset in the browser', () => {
     await button('Sign in', other).first().click();
     await button('Forgot your password?', other).click();
     for (const address of ['nobody@example.com', 'bob@example.com']) {
-      await other.getByLabel('Email address').fill(address);
+      await typeInto(other.getByLabel('Email address'), address);
       await button('Send me a link', other).click();
       await other.getByText(`If an account with a password uses ${address}`).waitFor();
     }
@@ -241,10 +242,10 @@ describe('single sign-on and password reset in the browser', () => {
     // Open the link in a browser where another user is signed in.
     const expectCopyUseless = await copyId(page);
     await page.goto(link);
-    await page.getByLabel('New password').fill('password1');
+    await typeInto(page.getByLabel('New password'), 'password1');
     await button('Save and sign in').click();
     await page.getByText('This password is too easy to guess.').waitFor();
-    await page.getByLabel('New password').fill('a new one');
+    await typeInto(page.getByLabel('New password'), 'a new one');
     await button('Save and sign in').click();
     await page.getByRole('button', { name: /^Your account.*bob/ }).waitFor();
     await expectCopyUseless();
@@ -262,8 +263,8 @@ describe('single sign-on and password reset in the browser', () => {
 
     const tab = await newPage();
     await button('Sign in', tab).first().click();
-    await tab.getByLabel('Name').fill('cleo');
-    await tab.getByLabel('Password').fill('her secret');
+    await typeInto(tab.getByLabel('Name'), 'cleo');
+    await typeInto(tab.getByLabel('Password'), 'her secret');
     await button('Sign in', tab).last().click();
 
     const field = tab
@@ -271,13 +272,13 @@ describe('single sign-on and password reset in the browser', () => {
       .getByLabel('Current password');
     const signedIn = tab.getByRole('button', { name: /^You have signed in with Example Ltd/ });
     const link = async (): Promise<void> => {
-      await field.fill('a guess');
+      await typeInto(field, 'a guess');
       await field.press('Enter');
       await tab
         .getByRole('alert')
         .filter({ hasText: /password/i })
         .waitFor();
-      await field.fill('her secret');
+      await typeInto(field, 'her secret');
       const expectCopyUseless = await copyId(tab);
       await field.press('Enter');
       await signedIn.click();
@@ -321,7 +322,7 @@ describe('single sign-on and password reset in the browser', () => {
     await page.getByText('Sign in with Example Ltd').first().click();
     await page.getByText('you can no longer sign in with your password').waitFor();
     await button('Sign in with Example Ltd').click();
-    await page.getByLabel('Current password').filter({ visible: true }).fill('a new one');
+    await typeInto(page.getByLabel('Current password').filter({ visible: true }), 'a new one');
     await button('Link and sign in').click();
     await page.getByText('You have signed in with Example Ltd').first().waitFor();
 
@@ -332,7 +333,7 @@ describe('single sign-on and password reset in the browser', () => {
 
   it('changes the email address without a password under required single sign-on', async () => {
     await page.getByText('Email address').first().click();
-    await page.getByLabel('Email address').fill('robert@example.com');
+    await typeInto(page.getByLabel('Email address'), 'robert@example.com');
     await button('Save').last().click();
     await page.getByText('Open the link that was sent to robert@example.com').waitFor();
   });

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 describe('slash commands on the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -52,7 +53,7 @@ describe('slash commands on the chat page (needs Chromium)', () => {
     await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
 
     await page.getByRole('button', { name: 'New room' }).first().click();
-    await page.getByLabel('Name', { exact: true }).fill('plans');
+    await typeInto(page.getByLabel('Name', { exact: true }), 'plans');
     await page.getByLabel('Only people who were invited').check();
     await page.getByLabel('Only messages sent after they join').check();
     await page.getByRole('button', { name: 'Create', exact: true }).click();

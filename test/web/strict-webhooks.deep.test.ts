@@ -7,6 +7,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { openDetails } from './conversation-menu.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const CODE = 'a-code-from-mattermost';
 const OTHER_CODE = 'a-code-of-an-operator';
@@ -36,8 +37,8 @@ it('a webhook refuses unknown rooms whether the page or an operator creates it (
     const form = ann.page.getByRole('dialog');
     await form.getByRole('tab', { name: 'Webhooks' }).click();
     await form.getByText('Use an existing URL').click();
-    await form.getByLabel('Name of the program').fill('ci');
-    await form.getByLabel('Existing URL or code').fill(CODE);
+    await typeInto(form.getByLabel('Name of the program'), 'ci');
+    await typeInto(form.getByLabel('Existing URL or code'), CODE);
     await form.getByRole('button', { name: 'Create', exact: true }).click();
     await form.getByText('The URL for ci.').waitFor();
     await form.getByRole('button', { name: 'Close' }).click();

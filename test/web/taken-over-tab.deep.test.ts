@@ -7,6 +7,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { button, freeze } from './logins.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 let cluster: RealCluster;
 let browser: Browser;
@@ -52,7 +53,7 @@ const storedTexts = ({ page }: Person): Promise<string> =>
 async function sendWithoutReplies(): Promise<void> {
   cluster.signal('n1', 'SIGSTOP');
   await mia.send('a message');
-  await mia.page.locator('.composer textarea').fill('a post');
+  await typeInto(mia.page.locator('.composer textarea'), 'a post');
   await button(mia, 'Send later').click();
   await button(mia, 'Schedule').click();
   await button(mia, 'One moment…').waitFor();

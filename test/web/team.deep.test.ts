@@ -16,6 +16,7 @@ import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const PASSWORD = 'plum-harbour-7';
@@ -75,7 +76,7 @@ describe("the team's name and invitations (needs Chromium)", () => {
     await mia.page.reload();
     await button(mia.page.locator('nav'), 'Administration').click();
     await button(screen, 'Invite a colleague').click();
-    await screen.getByLabel('Email addresses or a note').fill(list);
+    await typeInto(screen.getByLabel('Email addresses or a note'), list);
   }
 
   const expectAccessible = async (page: Page, state: string): Promise<void> =>
@@ -101,7 +102,7 @@ describe("the team's name and invitations (needs Chromium)", () => {
     await page.getByLabel('Password (optional)').waitFor();
 
     await button(page, 'Sign in').click();
-    await page.getByLabel('Name').fill('mia@example.com');
+    await typeInto(page.getByLabel('Name'), 'mia@example.com');
     await page.keyboard.press('Enter');
     await page.getByText('Enter your name, not your email address.').waitFor();
     await expectAccessible(page, 'sign-in');
@@ -151,9 +152,9 @@ describe("the team's name and invitations (needs Chromium)", () => {
     expect(await page.getByLabel('Email address').inputValue()).toBe('person7@example.com');
     await expectAccessible(page, 'sign-up');
 
-    await page.getByLabel('Name').fill('Eve Adams');
-    await page.getByLabel('Email address').fill('eve@example.com');
-    await page.getByLabel('Password').fill(PASSWORD);
+    await typeInto(page.getByLabel('Name'), 'Eve Adams');
+    await typeInto(page.getByLabel('Email address'), 'eve@example.com');
+    await typeInto(page.getByLabel('Password'), PASSWORD);
     await button(page, 'Create account').click();
     const reminder = page.locator('nav').getByText('open the link that was sent to eve@example.com');
     await reminder.waitFor();

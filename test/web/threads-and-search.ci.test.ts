@@ -11,6 +11,7 @@ import { scrollingFrames } from './lived-in/scrolling-frames.ts';
 import { times } from './lived-in/texts.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 
@@ -39,7 +40,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     const reply = async (to: string, text: string): Promise<void> => {
       const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
       await clickTool(row, 'Reply');
-      await ann.page.getByRole('textbox', { name: 'Your reply' }).fill(text);
+      await typeInto(ann.page.getByRole('textbox', { name: 'Your reply' }), text);
       await ann.page.keyboard.press('Enter');
       await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
     };
@@ -58,7 +59,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     const thread = ben.page.getByRole('region', { name: 'Replies to ann' });
     await thread.getByText('Then Carla').first().waitFor();
     expect(await thread.getByText('The weather').count()).toBe(0);
-    await thread.getByRole('textbox', { name: 'Your reply' }).fill('I do');
+    await typeInto(thread.getByRole('textbox', { name: 'Your reply' }), 'I do');
     await thread.getByRole('button', { name: 'Send', exact: true }).tap();
     await thread.locator('.message[data-id]', { hasText: 'I do' }).waitFor();
     // The phone's back button returns to the conversation.
@@ -76,7 +77,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     );
     await ann.page.keyboard.type('@b');
     await ann.page.getByRole('option', { name: /ben/ }).waitFor();
-    await field.fill('');
+    await typeInto(field, '');
 
     // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
     const longMessage = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
@@ -163,7 +164,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
       .waitFor();
     expect.soft(await scrollingFrames(olga.page)).toEqual([]);
 
-    await olga.page.getByRole('searchbox').fill('customer');
+    await typeInto(olga.page.getByRole('searchbox'), 'customer');
     await olga.page.getByRole('status').getByText('25 messages for “customer”').waitFor();
     expect(await scrollingFrames(olga.page)).toEqual([]);
     expect(olga.errors).toEqual([]);
@@ -177,8 +178,8 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
 
     await cleo.page.getByRole('button', { name: 'Find messages by person' }).click();
     const form = cleo.page.getByRole('dialog');
-    await form.getByLabel('With these words').fill('stove');
-    await form.getByLabel('Written by').fill('Cleo');
+    await typeInto(form.getByLabel('With these words'), 'stove');
+    await typeInto(form.getByLabel('Written by'), 'Cleo');
     await form.locator('select').selectOption({ label: '#general' });
     await form.getByRole('button', { name: 'Search' }).click();
 
@@ -201,14 +202,14 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
 
     // The first word finds a message, and the second a room.
     for (const word of ['salary', 'design']) {
-      await field.fill(word);
+      await typeInto(field, word);
       await page.locator('.results .summary', { hasText: `“${word}”` }).waitFor();
       await page.keyboard.type('\n complaint\n');
       expect(await field.inputValue()).toBe(`${word} complaint`);
     }
 
     // Erasing the query shows the conversation again.
-    await field.fill('');
+    await typeInto(field, '');
     await composer.waitFor();
     await page.keyboard.type('salary\n');
     expect(await field.inputValue()).toBe('salary');
@@ -230,7 +231,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     await lina.signIn();
     await lina.page.locator('[data-conversation="#general"]').waitFor();
 
-    await lina.page.getByPlaceholder('Search').fill('has:link');
+    await typeInto(lina.page.getByPlaceholder('Search'), 'has:link');
     const results = lina.page.getByRole('region', { name: 'Search results' });
     await results.getByRole('status').getByText('50 messages for “has:link” so far').waitFor();
 

@@ -14,6 +14,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { LinkProxy } from './link-proxy.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 describe('one account on two devices (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -96,7 +97,7 @@ describe('one account on two devices (needs Chromium)', () => {
     const rootId = await message('ready to merge').getAttribute('data-id');
     await clickTool(message('ready to merge'), 'Reply');
     const field = page.getByRole('textbox', { name: 'Your reply' });
-    await field.fill('I will merge it');
+    await typeInto(field, 'I will merge it');
 
     link.set('broken');
     if (kind === 'file') await attach();

@@ -13,6 +13,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { whileOffline, withRepliesHeld } from './slow-link.ts';
+import { typeInto } from './typing.ts';
 
 let cluster: RealCluster;
 let browser: Browser;
@@ -184,7 +185,7 @@ describe('the target of typed words (needs Chromium)', () => {
   });
 
   it('a rename leaves the focus in the search field', async () => {
-    await page.getByRole('searchbox').fill('one');
+    await typeInto(page.getByRole('searchbox'), 'one');
     await rename();
     await settle();
     await type(' two');
@@ -333,7 +334,7 @@ describe('the target of typed words (needs Chromium)', () => {
     await withRepliesHeld(page, async () => {
       await page.evaluate((hash) => (location.hash = hash), `/${id}`);
       await page.locator('.placeholder').waitFor();
-      await page.getByRole('searchbox').fill('one');
+      await typeInto(page.getByRole('searchbox'), 'one');
     });
     await settle();
     await type(' two');

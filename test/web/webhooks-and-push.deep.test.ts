@@ -19,6 +19,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { openDetails } from './conversation-menu.ts';
 import { fakePushManager } from './fake-push-manager.ts';
 import { Person } from './person.ts';
+import { typeInto } from './typing.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
@@ -58,7 +59,7 @@ describe('webhooks and push notifications (needs Chromium)', () => {
 
     await openDetails(page);
     await page.getByRole('tab', { name: 'Webhooks' }).click();
-    await page.getByLabel('Name of the program').fill('nightly build');
+    await typeInto(page.getByLabel('Name of the program'), 'nightly build');
     await page.getByRole('button', { name: 'Create', exact: true }).click();
     const address = await page.getByLabel(/^The URL for nightly-build/).inputValue();
 

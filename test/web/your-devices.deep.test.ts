@@ -21,6 +21,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { fakePushManager } from './fake-push-manager.ts';
 import { LinkProxy } from './link-proxy.ts';
 import { freeze } from './logins.ts';
+import { typeInto } from './typing.ts';
 
 const PASSWORD = 'plum|harbour-7';
 const APP_PASSWORD = 'an-app-password-of-some-length';
@@ -136,7 +137,7 @@ const confirmation = () => page.locator('.confirmation');
 
 async function enter(label: string, text: string, tab = page): Promise<void> {
   const field = tab.getByRole('textbox', { name: label }).last();
-  await field.fill(text);
+  await typeInto(field, text);
   await field.press('Enter');
 }
 
@@ -145,7 +146,7 @@ const code = (steps: number, seed: string): string => codeAt(Date.now() + steps 
 
 async function signIn(tab = page): Promise<void> {
   await tab.getByRole('button', { name: 'Sign in', exact: true }).first().click();
-  await tab.getByLabel('Name').fill(name);
+  await typeInto(tab.getByLabel('Name'), name);
   await enter('Password', PASSWORD, tab);
   await accountButton(tab).waitFor();
 }
@@ -322,7 +323,7 @@ describe('a browser with several tabs', () => {
     await untilOneRow(3);
 
     await openSection('Change your password');
-    await section('Change your password').getByLabel('Current password').fill(PASSWORD);
+    await typeInto(section('Change your password').getByLabel('Current password'), PASSWORD);
     await enter('New password', PASSWORD);
     await section('Change your password').getByRole('status').filter({ hasText: /\w/ }).waitFor();
     await summary('Change your password').click();
@@ -333,7 +334,7 @@ describe('a browser with several tabs', () => {
 
     // Turning the factor off is a new sign-in that ends no login.
     await openSection('Second factor');
-    await section('Second factor').getByLabel('Current password').fill(PASSWORD);
+    await typeInto(section('Second factor').getByLabel('Current password'), PASSWORD);
     await button('Turn off').click();
     await enter('Code from', code(1, seed));
     await untilText('Your second factor is off');
@@ -421,7 +422,7 @@ describe('a new phone', () => {
 describe('the email address without a recent sign-in', () => {
   async function saveAddress(address: string): Promise<void> {
     await openSection('Email address');
-    await section('Email address').getByLabel('Email address').fill(address);
+    await typeInto(section('Email address').getByLabel('Email address'), address);
     await enter('Current password', PASSWORD);
   }
 

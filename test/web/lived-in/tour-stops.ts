@@ -3,6 +3,7 @@
 import type { Page } from 'playwright-core';
 import { openDetails, openHeaderMenu } from '../conversation-menu.ts';
 import { clickTool } from '../message-toolbar.ts';
+import { typeInto } from '../typing.ts';
 import { GUEST, GUEST_ROOM } from './guests.ts';
 import type { LivedInChat } from './lived-in-chat.ts';
 import type { Device } from './visit.ts';
@@ -47,7 +48,7 @@ export const press =
 export const type =
   (selector: string, text: string): Step =>
   (page) =>
-    page.locator(selector).first().fill(text);
+    typeInto(page.locator(selector).first(), text);
 const see =
   (selector: string): Step =>
   (page) =>

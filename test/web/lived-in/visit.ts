@@ -3,6 +3,7 @@
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
 import type { RealCluster } from '../../support/real-cluster.ts';
 import { Person } from '../person.ts';
+import { typeInto } from '../typing.ts';
 import type { Login } from './lived-in-chat.ts';
 
 export const DEVICES = {
@@ -23,8 +24,8 @@ export async function visit(
   const { page } = person;
 
   await page.getByRole('button', { name: 'Sign in' }).first().click();
-  await page.getByLabel('Name').fill(name);
-  await page.getByLabel('Password').fill(password);
+  await typeInto(page.getByLabel('Name'), name);
+  await typeInto(page.getByLabel('Password'), password);
   await page.getByRole('button', { name: 'Sign in' }).last().click();
   await page.locator('.sidebar .list a.entry').first().waitFor({ state: 'attached' });
   return person;

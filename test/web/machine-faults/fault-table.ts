@@ -22,6 +22,7 @@
 
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext } from 'vitest';
 import { until, within } from '../../support/until.ts';
+import { typeInto } from '../typing.ts';
 import type { Machine } from './machine.ts';
 import type { OfficePage } from './office-page.ts';
 import type { SetUp } from './set-ups.ts';
@@ -268,7 +269,7 @@ export function testElectionAndOutage(getSite: () => Site): void {
 
     const ends = site.othersThan(home).map((machine) => begin(SILENT, site, machine));
     await writer.send(unsent);
-    await writer.composer.fill(draft);
+    await typeInto(writer.composer, draft);
     for (const page of site.pages) await page.banner.getByText(/will be sent/).waitFor();
     await until('nobody has the address', () => site.holders.length === 0);
     if (site.setUp === 'keepalived') await reader.banner.getByText('No server can be reached').waitFor();

@@ -7,6 +7,7 @@ import { vi } from 'vitest';
 import type { Host } from '../../support/private-network.ts';
 import { until } from '../../support/until.ts';
 import { findChromium, startChromium } from '../browsers/installed-browsers.ts';
+import { typeInto } from '../typing.ts';
 import { PROXY_ADDRESS } from './machine.ts';
 import { HOST_NAME } from './set-ups.ts';
 
@@ -46,8 +47,8 @@ export class OfficePage {
     await page.goto(`${url}/#${encodeURIComponent('#ops')}`);
 
     await page.getByRole('button', { name: 'Sign in' }).first().click();
-    await page.getByLabel('Name').fill(name);
-    await page.getByLabel('Password').fill(PASSWORD);
+    await typeInto(page.getByLabel('Name'), name);
+    await typeInto(page.getByLabel('Password'), PASSWORD);
     await page.getByRole('button', { name: 'Sign in' }).last().click();
     await user.composer.waitFor();
     return user;
@@ -74,7 +75,7 @@ export class OfficePage {
   }
 
   async send(text: string): Promise<void> {
-    await this.composer.fill(text);
+    await typeInto(this.composer, text);
     await this.page.keyboard.press('Enter');
   }
 

@@ -6,6 +6,7 @@ import type { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
 import { clickTool } from '../message-toolbar.ts';
 import { Person } from '../person.ts';
+import { typeInto } from '../typing.ts';
 import { PASSWORD, TEXTS, type Recording, type StoredItems } from './recording.ts';
 
 const button = (page: Page, name: string): Locator => page.getByRole('button', { name, exact: true });
@@ -120,7 +121,7 @@ async function leaveEdit(ann: Person): Promise<void> {
 
   await page.keyboard.press('ArrowUp');
   await page.getByText('Editing a message').waitFor();
-  await page.locator('.composer textarea').fill(TEXTS.edit);
+  await typeInto(page.locator('.composer textarea'), TEXTS.edit);
 }
 
 async function leaveRefused(ann: Person, ben: LineClient, link: Link): Promise<void> {
@@ -161,14 +162,14 @@ async function leaveUnsent(ann: Person): Promise<boolean> {
   await ann.send(TEXTS.unsent);
   const hasTimers = (await button(page, 'Send later').count()) > 0;
   if (hasTimers) await leaveTimers(ann);
-  await page.getByRole('textbox', { name: /^Message to/ }).fill(TEXTS.draft);
+  await typeInto(page.getByRole('textbox', { name: /^Message to/ }), TEXTS.draft);
 
   await clickTool(message(page, 'a question'), 'Reply');
   const replyField = page.getByRole('textbox', { name: 'Your reply' });
-  await replyField.fill(TEXTS.unsentReply);
+  await typeInto(replyField, TEXTS.unsentReply);
   await replyField.press('Enter');
   await message(page, TEXTS.unsentReply).waitFor();
-  await replyField.fill(TEXTS.threadDraft);
+  await typeInto(replyField, TEXTS.threadDraft);
 
   await ann.openConversation('ben');
   await ann.send(TEXTS.unsentDirect);
@@ -197,11 +198,11 @@ async function leaveTimers({ page }: Person): Promise<void> {
     await dialog.waitFor({ state: 'detached' });
   };
 
-  await field.fill(`/remind ${TEXTS.reminder}`);
+  await typeInto(field, `/remind ${TEXTS.reminder}`);
   await field.press('Enter');
   await submit();
 
-  await field.fill(TEXTS.post);
+  await typeInto(field, TEXTS.post);
   await button(page, 'Send later').click();
   await submit();
 }
