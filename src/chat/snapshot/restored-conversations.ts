@@ -137,6 +137,7 @@ export class ConversationBuilder {
 
     const { conversation, wallTimeMs } = line;
     if (!lines.isOpen(conversation)) throw new SnapshotError(`conversation ${conversation} is not in it`);
+    this.#state.replies.set(id, line);
 
     if (id > lines.lastId(conversation)) {
       lines.add(conversation, id, wallTimeMs);

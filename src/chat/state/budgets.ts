@@ -16,7 +16,7 @@ export const budgets = {
   /** The most lines in one page of search results or of Activity, and in one page of a thread. */
   foundLines: 50,
   threadLines: 100,
-  /** A list of reactions stops after this many lines, and returns a cursor. */
+  /** A list of reactions or of thread summaries stops after this many lines, and returns a cursor. */
   reactionLines: 1_000,
   /** One shortlist of a search covers at most this many lines, and reads about this many pages. */
   shortlistLines: 8_000,

@@ -69,6 +69,7 @@ import { SpentUploads } from './spent-uploads.ts';
 import { Hook, HookRoom, Setting, Subscription, hookRoomKey } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
+import { ReplyIndex } from './reply-index.ts';
 import { StateHash, type Fact } from '../schema/state-hash.ts';
 import { refusesWhenFull } from './when-full.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
@@ -143,6 +144,8 @@ export class ChatState {
   readonly reactionCache = newReactionCache();
   /** Derived: the files of messages. */
   readonly files = new FileIndex();
+  /** Derived: the replies to each message. */
+  readonly replies = new ReplyIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);
   /**
    * Notification levels and stars, per conversation and account. A record is removed when its account leaves

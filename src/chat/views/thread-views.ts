@@ -1,14 +1,12 @@
 /*
  * Reads a thread, which is a message and all its replies, for one account. A "line" is one item of a
- * conversation's history, and its `about` is the message that it replies to.
- * The generator yields so that the event loop can run.
+ * conversation's history. The generators yield so that the event loop can run.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { countEntries } from '../../base/work.ts';
-import { NO_MESSAGE, type MessageId, type MessageIdOrNone } from '../ids.ts';
+import type { MessageId } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
-import { isText } from '../state/messages/message-codec.ts';
+import type { Reply } from '../state/reply-index.ts';
 import type { Line } from './conversation-types.ts';
 import type { MessageReader } from './message-reader.ts';
 
@@ -28,8 +26,8 @@ export interface Thread {
 }
 
 /**
- * Finds a thread by scanning the lines after its first message, because threads are not stored. Returns null
- * if the account does not see that message. A page ends when it has enough lines, or has scanned too many.
+ * Returns null if the account does not see the thread's first message. A page ends when it has enough lines,
+ * or has skipped too many hidden replies. A thread continues through those, so its shape is not secret.
  */
 export function* threadOf(
   reader: MessageReader,
@@ -43,82 +41,44 @@ export function* threadOf(
   // The account may leave the conversation during a yield, and then gets nothing.
   const pageUpTo = (upTo: number): Thread | null =>
     reader.accessTo(conversation) === null ? null : { lines, upTo };
-  const membership = new ThreadMembership(reader, message);
+  const replies = reader.state.replies.below(message, reader.state.lastMessage);
   const { batchLines, scannedLines: maxScanned, threadLines: maxLines } = budgets;
 
   let cursor = Math.max(after, message);
-  for (let scanned = 0; scanned < maxScanned; scanned += batchLines) {
-    // Load the next batch from the disk first, so that reading its lines does not block.
-    const ids = reader.state.conversations.lines.of(conversation).after(cursor, batchLines);
-    yield* reader.load(ids);
+  for (let scanned = 0; scanned < maxScanned && lines.length < maxLines;) {
+    const wanted = Math.min(batchLines, maxLines - lines.length);
+    const ids = yield* takeAfter(reader, replies, cursor, wanted);
+    scanned += ids.length;
 
+    // Load the batch from the disk first, so that reading its lines does not block.
+    yield* reader.load(ids);
     for (const id of ids) {
-      const line = (yield* membership.has(id)) ? reader.line(id) : null;
+      while (reader.turn.isOver()) yield;
+      const line = reader.line(id);
       if (line !== null) lines.push(line);
       cursor = id;
-      if (lines.length >= maxLines) return pageUpTo(cursor);
     }
 
-    if (ids.length < batchLines) return pageUpTo(SCAN_COMPLETE);
+    if (ids.length < wanted) return pageUpTo(SCAN_COMPLETE);
     if (isLate?.() === true) break;
   }
 
   return pageUpTo(cursor);
 }
 
-/** Determines which messages belong to a thread, by following their reply chains. Caches the results. */
-class ThreadMembership {
-  readonly #reader: MessageReader;
-  readonly #first: MessageId;
-  readonly #isMember = new Map<MessageId, boolean>();
-
-  constructor(reader: MessageReader, first: MessageId) {
-    this.#reader = reader;
-    this.#first = first;
-    this.#isMember.set(first, true);
+/** Takes the IDs of the next replies above `after`. The walk passes the earlier ones, which lead to them. */
+function* takeAfter(
+  { turn }: MessageReader,
+  replies: Iterator<Reply, undefined>,
+  after: number,
+  max: number,
+): Pausing<readonly MessageId[]> {
+  const ids: MessageId[] = [];
+  while (ids.length < max) {
+    while (turn.isOver()) yield;
+    const { value: reply } = replies.next();
+    if (reply === undefined) break;
+    if (reply.id > after) ids.push(reply.id);
   }
-
-  /** Whether a line's chain of replies leads to the thread's first message. A long chain makes it yield. */
-  *has(id: MessageId): Pausing<boolean> {
-    const { turn } = this.#reader;
-
-    // Go from parent to parent, until the result for one of them is known.
-    const chain = [id];
-    let isInThread: boolean | undefined;
-    for (;;) {
-      while (turn.isOver()) yield;
-      const parent = this.#parentOf(chain.at(-1) ?? id) as MessageId;
-      isInThread = this.#knownResultFor(parent);
-      if (isInThread !== undefined) break;
-
-      chain.push(parent);
-      yield* this.#reader.load([parent]);
-    }
-
-    // A single line outside the thread is not cached, because nearly all scanned lines are of that kind.
-    if (!isInThread && chain.length === 1) return false;
-
-    for (const message of chain) {
-      while (turn.isOver()) yield;
-      countEntries(1);
-      this.#isMember.set(message, isInThread);
-    }
-    return isInThread;
-  }
-
-  #knownResultFor(id: MessageId): boolean | undefined {
-    // A parent has a lower ID than its reply, so a chain below the first message can no longer reach it. That
-    // includes a chain that has ended, because `NO_MESSAGE` is 0.
-    return id < this.#first ? false : this.#isMember.get(id);
-  }
-
-  /** The message that a line replies to, if any. */
-  #parentOf(id: MessageId): MessageIdOrNone {
-    // A visible reply may have a hidden or deleted parent. Unlike `head`, `link` also finds hidden lines.
-    const line = this.#reader.link(id);
-    if (line === undefined) return NO_MESSAGE;
-
-    // An event, such as an edit, has an `about` too, but is not a reply.
-    return isText(line.kind) || line.kind === 'deleted' ? line.about : NO_MESSAGE;
-  }
+  return ids;
 }

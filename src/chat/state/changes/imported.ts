@@ -125,6 +125,7 @@ export function importLines(
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, conversation, sender, id);
     lines.add(conversation, id, wallTimeMs);
+    state.replies.set(id, head);
     // The line is never pushed, so a device that has loaded this conversation lacks it.
     markStale(state, id, head);
 

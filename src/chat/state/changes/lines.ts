@@ -119,6 +119,7 @@ export function addLine(
 
   if (status === 'received') countAsHistory(state, index, head.share, id);
   lines.add(index, id, wallTimeMs);
+  state.replies.set(id, head);
   recordHour(state, id);
 
   const { historyLines } = conversations.limits;
@@ -172,7 +173,9 @@ export function rewrite(
   if (isHistory) uncountAsHistory(state, line.conversation, line.share, message);
   else uncountAsUnread(state, message);
   state.hash.remove(oldFact);
-  state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
+  const rewritten = { ...line, kind: newKind };
+  state.hash.add(state.messages.rewrite(rewritten, textInPlace(text)));
+  state.replies.set(message, rewritten);
   if (isHistory) countAsHistory(state, line.conversation, line.share, message);
   else countAsUnread(state, message);
 
@@ -242,6 +245,7 @@ function removeLine(state: ChatState, id: MessageId, line: LineHead | undefined)
 
   const fact = state.messages.remove(id);
   if (fact !== undefined) state.hash.remove(fact);
+  if (line !== undefined) state.replies.remove(id, line);
 
   const { lines, table } = state.conversations;
   const conversation = index === undefined ? undefined : table.get(index);

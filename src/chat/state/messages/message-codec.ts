@@ -161,7 +161,7 @@ export function encodeMessage({ from, wallTimeMs, text }: Omit<Message, 'id'>): 
 }
 
 /** The fields of a line that the indexes of history need. */
-export interface CheckedLine extends Pick<LineHead, 'conversation' | 'share'> {
+export interface CheckedLine extends LineHead {
   readonly wallTimeMs: number;
 }
 
@@ -175,7 +175,10 @@ export function checkMessage(bytes: BytesInPlace): CheckedLine | null {
   const wallTimeMs = reader.whole();
   reader.skipText();
   reader.end();
-  return head === null ? null : { conversation: head.conversation, share: head.share, wallTimeMs };
+  if (head === null) return null;
+
+  const { kind, conversation, sender, about, flags, share } = head;
+  return { kind, conversation, sender, about, flags, share, wallTimeMs };
 }
 
 /** A fully decoded message of a conversation. */
