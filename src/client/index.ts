@@ -36,6 +36,7 @@ export type {
   SentFile,
   ThreadOptions,
 } from './messages.ts';
+export type { ThreadSummary } from './thread-summaries.ts';
 export type { AppPassword, PeopleClient, PeopleOptions, Person } from './people.ts';
 export { clearingIn, isConversationLine } from './server-line.ts';
 export { mentions } from './known-options.ts';

@@ -37,7 +37,7 @@ const METHOD_OPTIONS: { readonly [Name in MethodWithOptions]: OptionsParameter<N
   ...withCommandOptions(2, ['createAccount', 'login', 'send', 'notice', 'reply', 'comment', 'edit']),
   ...withCommandOptions(2, ['react', 'unreact', 'muteThread', 'followThread', 'setTopic', 'setNotify']),
   ...withCommandOptions(2, ['invite', 'addMember', 'remove', 'createHook', 'deleteHook']),
-  ...withCommandOptions(3, ['setRank']),
+  ...withCommandOptions(3, ['setRank', 'threadSummaries']),
   messages: [0, { signal: true, acknowledge: true }],
   people: [1, { limit: true, ...COMMAND }],
   createRoom: [1, { entry: true, past: true, ...COMMAND }],

@@ -22,6 +22,7 @@ import {
 import { parseConversationLine, withPlainAuthor, type ConversationLine } from './server-line.ts';
 import type { FileAddress } from '../chat/text/file-address.ts';
 import { pendingEdit } from './pending-edit.ts';
+import { readThreadSummaries, type ThreadSummary } from './thread-summaries.ts';
 import type { ClientReply } from './client-types.ts';
 
 /** Methods for single messages. */
@@ -81,6 +82,16 @@ export interface MessageClient {
    * are no more.
    */
   thread(message: MessageRef, options?: ThreadOptions): Promise<readonly ConversationLine[]>;
+  /**
+   * Summarizes the threads that begin with the conversation's messages from `first` to `last`, oldest first.
+   * Messages without a reply that the account may read are left out.
+   */
+  threadSummaries(
+    conversation: string,
+    first: MessageRef,
+    last: MessageRef,
+    options?: CommandOptions,
+  ): Promise<readonly ThreadSummary[]>;
 }
 
 export interface ThreadOptions extends CommandOptions {
@@ -293,6 +304,20 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
       if (after !== undefined) assertWholeNumber('after', after, 1);
       assertWholeNumber('limit', limit, 1);
       return fetchPages((from) => sendForMessage('thread', message, `|${from}`, options), after, limit);
+    },
+    async threadSummaries(conversation, first, last, options = {}) {
+      assertConversation(conversation);
+      assertMessageRef(first);
+      assertMessageRef(last);
+
+      const summaries: ThreadSummary[] = [];
+      for (let from: number | null = messageIdOf(first); from !== null;) {
+        const reply = await runCommand(`replies|${conversation}|${from}|${messageIdOf(last)}`, options);
+        const { threads, next } = readThreadSummaries(reply);
+        summaries.push(...threads);
+        from = next;
+      }
+      return summaries;
     },
   };
 }

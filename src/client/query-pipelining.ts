@@ -19,7 +19,7 @@ import {
 
 /** Matches a query. `2` lists accounts. A test compares this list with the server's. */
 const QUERY =
-  /^(?:2|activity|activity-unread|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|later|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|sign-ins|thread|threads|upload|user-groups|who)(?:\||$)/;
+  /^(?:2|activity|activity-unread|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|later|members|outsiders|people|pins|preview|push-key|quota|reactions|replies|rooms|search|show|sign-ins|thread|threads|upload|user-groups|who)(?:\||$)/;
 
 /** `3` sends a message. */
 const MESSAGE = /^(?:seen\|\d+\|)?(?:3|reply|comment)\|/;

@@ -4,7 +4,16 @@ import type { Random } from '../../src/raft/core/random.ts';
 export type QueryKind = ParsedQuery['kind'];
 
 /** The queries that `preview` can precede. */
-export const PREVIEW_KINDS = ['history', 'search', 'find', 'show', 'thread', 'pins', 'reactions'] as const;
+export const PREVIEW_KINDS = [
+  'history',
+  'search',
+  'find',
+  'show',
+  'thread',
+  'replies',
+  'pins',
+  'reactions',
+] as const;
 
 /** The values that queries are made of. Each function draws one, and may depend on the current state. */
 export interface QueryPools {
@@ -141,6 +150,10 @@ export class AllQueries {
       attachment: () => line('attachment', message()),
       show: () => line('show', message()),
       thread: () => line('thread', message(), cursor()),
+      replies: () => {
+        const ids = [this.#oneIn(2) ? 1 : message(), message()].toSorted((a, b) => a - b);
+        return line('replies', conversation(), ...ids);
+      },
       upload: () => line('upload', this.#pick(0, 10, 1e12)),
       reactions: () => {
         const range = this.#pick(0, 1, 2, 2);

@@ -96,6 +96,12 @@ describe('ChatClient message methods', () => {
     expect(whole.slice(0, 1)).toEqual(await texts({ limit: 1 }));
     expect(whole.length).toBeGreaterThan(1);
     expect(await codeOf(ben!.thread(1_000_000))).toBe('NOT_FOUND');
+
+    const [first, ...replies] = await ann!.thread(original);
+    const last = replies.at(-1)!;
+    expect(await ann!.threadSummaries(first!.conversation, original, last)).toMatchObject([
+      { id: original.id, count: replies.length, lastReply: last.id, lastTime: last.time },
+    ]);
   });
 
   it('add and remove reactions, and report them to onChange', async () => {

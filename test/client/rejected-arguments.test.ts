@@ -47,6 +47,7 @@ const CALLS: Readonly<Record<Method, readonly unknown[]>> = {
   search: ['tea', { ...OPTIONS, in: '#den', before: 9, limit: 1 }],
   find: ['tea', { ...OPTIONS, in: '#den', before: { id: 9, time: '2026-01-31' }, limit: 1 }],
   thread: [1, { ...OPTIONS, after: 1, limit: 1 }],
+  threadSummaries: ['#den', 1, { id: 9 }, OPTIONS],
   markRead: [
     { conversation: '#den', id: 1 },
     { ...OPTIONS, because: 'opened' },

@@ -87,6 +87,7 @@ import { fileKey } from './files/file-key.ts';
 import { signUploads } from './files/sign-uploads.ts';
 import { openGroup } from './rooms/talk.ts';
 import { thread } from './history/thread.ts';
+import { replies } from './history/replies.ts';
 import { topic } from './rooms/topic.ts';
 import { depart } from './accounts/depart.ts';
 import { trim } from './upkeep/trim.ts';
@@ -175,6 +176,7 @@ export const PROTOCOL_REQUESTS = [
   comment,
   show,
   thread,
+  replies,
   notice,
   file,
   answer,

@@ -11,6 +11,7 @@ import { FLAG } from '../state/messages/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { ListedSignIn } from '../state/sign-in-list.ts';
 import type { PrivateProfile, PublicProfile } from './people-views.ts';
+import type { ThreadSummary } from './thread-summaries.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 import { hasText } from '../text/whole-message.ts';
 
@@ -119,6 +120,22 @@ export function reactionLine({ id, reactions }: MessageReactions): string {
     names.length === 0 ? `${emoji} ${count}` : `${emoji} ${count}: ${names.join(', ')}`,
   );
   return `[${id} ${parts.join('; ')}]`;
+}
+
+/**
+ * Formats a thread's summary. For a program it is `17|count=3;last=42;at=…;by=ann,bob;comment=42`, with
+ * percent-encoded names. For a person it is `[17 has 3 replies, the last on 2026-01-31 12:00: ann, bob]`.
+ */
+export function threadSummaryLine(summary: ThreadSummary, reader: 'program' | 'person'): string {
+  const { id, count, lastReply, lastMs, repliers, lastComment } = summary;
+  if (reader === 'person') {
+    const replies = count === 1 ? '1 reply,' : `${count} replies, the last`;
+    return `[${id} has ${replies} on ${shortTime(lastMs)}: ${repliers.join(', ')}]`;
+  }
+
+  const names = repliers.map(encodeURIComponent).join(',');
+  const comment = lastComment === NO_MESSAGE ? '' : `;comment=${lastComment}`;
+  return `${id}|count=${count};last=${lastReply};at=${isoTime(lastMs)};by=${names}${comment}`;
 }
 
 /**

@@ -19,8 +19,8 @@ type ForViewer =
   | 'missesEvents' | 'namesKnownTo' | 'online' | 'originOf' | 'ownerOf' | 'page' | 'pinnedIn' | 'pins'
   | 'privateProfile' | 'publicProfile' | 'reactions' | 'reactionsTo' | 'readUpTo' | 'resolveRoom' | 'room'
   | 'roomCount' | 'roomIndex' | 'roomNamesOf' | 'rooms' | 'search' | 'searchByTime' | 'sections' | 'seesLine'
-  | 'shareRoom' | 'signIns' | 'staleRange' | 'storedEmoji' | 'thread' | 'unreceived' | 'unreceivedLines'
-  | 'userGroups';
+  | 'shareRoom' | 'signIns' | 'staleRange' | 'storedEmoji' | 'thread' | 'threadSummaries' | 'unreceived'
+  | 'unreceivedLines' | 'userGroups';
 
 /** These do not reveal any room or person. */
 // prettier-ignore

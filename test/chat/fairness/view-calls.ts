@@ -116,6 +116,7 @@ const CONVERSATION_VIEWS = {
   administration: 'in a query',
   findPeople: 'in a query',
   thread: 'in a query',
+  threadSummaries: 'in a query',
   activity: 'in a query',
   search: 'in a query',
   searchByTime: 'in a query',

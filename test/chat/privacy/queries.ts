@@ -58,6 +58,7 @@ const NEXT_PAGE: Partial<Record<QueryKind, NextPage>> = {
   'activity-unread': ([word], cursor) => [word, cursor],
   threads: ([word], cursor) => [word, cursor],
   thread: ([word, message], cursor) => [word, message, cursor],
+  replies: ([word, conversation, , last], cursor) => [word, conversation, cursor, last],
   people: ([word, name = ''], cursor) => [word, name, cursor],
   reactions: ([word, conversation, , last = '1000000'], cursor) => [word, conversation, cursor, last],
   history: ([word, conversation, direction], _, ids) =>

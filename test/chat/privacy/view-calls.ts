@@ -90,6 +90,8 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   seesLine: (views, { account, messages }) => messages.map((id) => views.seesLine(account, id)),
   originOf: (views, { account, messages }) => messages.map((id) => views.originOf(account, id)),
   thread: (views, { account, message, finish }) => finish(views.thread(account, { message, after: 0 })),
+  threadSummaries: (views, { account, conversation, finish }) =>
+    finish(views.threadSummaries(account, { conversation, first: 1, last: views.last })),
   search: (views, { account, word, conversation, finish }) =>
     finish(views.search(account, { terms: searchTerms(word), conversation, below: Infinity, isLate: late })),
   searchByTime: (views, { account, word, conversation, finish }) => {

@@ -50,6 +50,7 @@ export const QUERY_WEIGHTS: Weights<QueryKind> = {
   activity: 15,
   history: 9,
   thread: 9,
+  replies: 9,
   show: 6,
   threads: 6,
   pins: 6,

@@ -120,6 +120,7 @@ const queriesAbout = (room: string, ids: readonly number[], last: number): reado
   `search|from:ben|${room}`,
   `pins|${room}`,
   `reactions|${room}|1|${last}`,
+  `replies|${room}|1|${last}`,
   ...ids.flatMap((id) => [`show|${id}`, `thread|${id}`]),
 ];
 
@@ -193,7 +194,7 @@ describe('preview', () => {
     'the room was deleted, and its name is in use again': (chat) =>
       chat.type('ann', 'leave|#hall', 'create|#hall|all'),
   };
-  const hasContent = (line: string): boolean => /tea|👍/u.test(line);
+  const hasContent = (line: string): boolean => /tea|👍|count=/u.test(line);
 
   it.each(Object.entries(CLOSINGS))('shows nothing once %s', (_, close) => {
     const { chat, first } = openRoom();
@@ -205,6 +206,7 @@ describe('preview', () => {
       'reactions|#hall',
       `show|${first}`,
       `thread|${first}`,
+      `replies|#hall|${first}`,
     ];
 
     const withContent = () => queries.filter((query) => reply(chat, `preview|${query}`).some(hasContent));
@@ -254,6 +256,7 @@ describe('preview', () => {
       ['search', () => 'search|tea'],
       ['pins', () => 'pins|#hall'],
       ['thread', (first) => `thread|${first}`],
+      ['replies', (first) => `replies|#hall|${first}`],
       ['reactions', (first) => `reactions|#hall|${first}|${first + 999}`],
     ])('%s shows nothing to a user who is banned at its last pause', (_, query) => {
       /** Runs the query, and bans Eve at the pause with this number. Returns the lines with content. */

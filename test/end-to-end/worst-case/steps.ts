@@ -157,6 +157,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   history: asDevice(FEW, () => 'history|#big|before|99999999|100'),
   show: asDevice(MANY, (at, { reactedTo }) => `show|${reactedTo[at]}`),
   thread: asDevice(FEW, (at, { thread }) => `thread|${thread}|${thread + 2_400 * at}`),
+  replies: asDevice(FEW, (_, { thread }) => [`replies|#big|${thread}`, 'replies|#big|1|99999999']),
   reactions: asDevice(FEW, (_, { reactedTo }) => [
     'reactions|#big',
     `reactions|#big|${reactedTo[0]}`,

@@ -21,6 +21,22 @@ describe('comments', () => {
     expect(kindsIn(team.request(device, 'history|#hall|1', '2'))).toEqual(['text']);
   });
 
+  it('counts in the summary of its thread, for programs and for people', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo');
+    team.ben.send(`comment|${post}|yes`, `comment|${post + 1}|no`);
+
+    expect(team.request(device, `replies|#hall|${post}`, '2').join()).toMatch(
+      new RegExp(`${post}\\|count=2;last=${post + 2};at=[\\d:.TZ-]+;by=ben;comment=${post + 2}`),
+    );
+    expect(team.ben.send('replies|#hall|1|99')).toEqual([
+      expect.stringMatching(new RegExp(`^\\[${post} has 2 replies, the last on [\\d: -]+: ben]$`)),
+      '[1 thread]',
+    ]);
+    for (const line of ['replies', 'replies|#hall', 'replies|#hall|1|x', 'replies|#hall|1|2|3'])
+      expect(team.ben.send(line).join()).toContain('replies takes a conversation and two messages');
+  });
+
   it('adds the thread flag after flags|on, also to edited and deleted comments', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');

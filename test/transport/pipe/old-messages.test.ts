@@ -87,14 +87,20 @@ describe('queries on messages in the history file', () => {
 
   it.each([
     ['search', () => 'search|nothing'],
-    ['thread', (first: number) => `thread|${first}`],
+    ['replies', (first: number) => `replies|#tea|${first}|${first + 999}`],
   ])('%s returns a cursor instead of timing out on a slow disk', (_, query) => {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
     const ann = chat.createUser('ann');
     ann.send('create|#tea', '3|#tea|hello');
     const first = chat.cluster.machine.conversations().last;
-    ann.send(...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`));
+    // Every second line replies to the one before it.
+    ann.send(
+      ...Array.from(
+        { length: 3_000 },
+        (_, at) => `${at % 2 === 0 ? `reply|${first + at}` : '3|#tea'}|line ${at}`,
+      ),
+    );
     history.raw.settle();
 
     // The disk answers only once a second, for longer than the command timeout of five seconds.

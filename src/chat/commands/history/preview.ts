@@ -5,6 +5,7 @@ import { find } from './find.ts';
 import { history } from './history.ts';
 import { pins } from '../messages/pins.ts';
 import { reactions } from '../messages/reactions.ts';
+import { replies } from './replies.ts';
 import { search } from './search.ts';
 import { show } from './show.ts';
 import { thread } from './thread.ts';
@@ -12,7 +13,7 @@ import { thread } from './thread.ts';
 type ReadingQuery = Query<unknown, GuestSafeViews>;
 
 /** The queries that `preview` can precede. It must not pass a guest to one that refuses them. */
-const READING_QUERIES = [history, search, find, show, thread, pins, reactions].filter(
+const READING_QUERIES = [history, search, find, show, thread, replies, pins, reactions].filter(
   ({ forGuests }) => forGuests === 'allowed',
 ) as readonly unknown[] as readonly ReadingQuery[];
 
@@ -30,7 +31,7 @@ export const preview = defineQuery<'preview', { readonly query: ReadingQuery; re
       const query = READING_QUERIES.find(({ kind }) => kind === word.toLowerCase());
       if (query === undefined)
         return fault(
-          'preview takes history, search, find, show, thread, pins or reactions, as in preview|history|#room',
+          'preview takes history, search, find, show, thread, replies, pins or reactions, as in preview|history|#room',
         );
 
       const args = query.protocol.parse(fields) as object;

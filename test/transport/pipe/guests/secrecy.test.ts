@@ -28,6 +28,7 @@ const NAMING_A_CONVERSATION = [
   'search|NAME|hello',
   'pins|NAME',
   'reactions|NAME',
+  'replies|NAME|1|1000',
   'read|NAME|1',
   'star|NAME|yes',
   'notify|NAME|none',
