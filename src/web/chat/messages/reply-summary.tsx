@@ -1,6 +1,6 @@
 /*
  * The summary of a thread below its first message: who replied, how many replies there are, and whether any
- * are new. It is computed from the loaded lines, so it shows only replies that the user may read.
+ * are new. It covers only the replies that the user may read.
  */
 
 import { createContext, type ComponentChildren, type JSX } from 'preact';
@@ -9,8 +9,9 @@ import { formatTime, isSameDay, shortDay } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { Conversation } from '../model/conversation.ts';
-import { summarizeReplies, type ReplySummaries, type ReplySummary } from '../model/history.ts';
+import type { ReplySummaries, ReplySummary } from '../model/history.ts';
 import { threadsWithNewReplies } from '../model/new-replies.ts';
+import { summarizeReplies } from '../model/reply-summaries.ts';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext } from './message-actions.ts';
@@ -31,7 +32,12 @@ interface RepliesProviderProps {
 /** Summarizes the threads of the open conversation for the `RepliesButton`s inside it. */
 export function RepliesProvider({ conversation, state, children }: RepliesProviderProps): JSX.Element {
   const { pages } = conversation.excerpt ?? conversation;
-  const replies = useMemo(() => summarizeReplies(pages), [pages]);
+  const { summariesFromNode } = conversation;
+  const me = state.account?.name ?? '';
+  const replies = useMemo(
+    () => summarizeReplies(pages, me, summariesFromNode),
+    [pages, me, summariesFromNode],
+  );
 
   const readAtOpening = useReadAtOpening(conversation, state.isLoaded);
   const withNewReplies = useMemo(
@@ -69,7 +75,7 @@ function Summary({
   const { shown } = useContext(NamesContext);
   const { onThread } = useContext(MessageActionsContext);
 
-  const { count, last, repliers } = replies;
+  const { count, lastTime, repliers } = replies;
   const names = formatList(repliers.map(shown));
   return (
     <button class={isNew ? 'reply-count new' : 'reply-count'} type="button" onClick={() => onThread(opens)}>
@@ -79,9 +85,9 @@ function Summary({
         ))}
       </span>
       <span class="summary">
-        {isSameDay(last.time, new Date().toISOString())
-          ? say('repliesToday', { n: count, time: formatTime(last.time) })
-          : say('repliesOn', { n: count, day: shortDay(last.time) })}
+        {isSameDay(lastTime, new Date().toISOString())
+          ? say('repliesToday', { n: count, time: formatTime(lastTime) })
+          : say('repliesOn', { n: count, day: shortDay(lastTime) })}
       </span>
       <span class="for-readers">
         , {names}

@@ -3,13 +3,14 @@
  * two ranges:
  * - `pages`: the newest lines
  * - `excerpt`: older lines, while the user has jumped back to them
- * The file also updates the unread count, and summarizes the replies to each message.
+ * The file also updates the unread count.
  * A line is a message or an event. Its `about` is the ID of the message that it replies to, edits or deletes.
  * A message with several files has one line for each, and all but the first have `isContinued` set.
  */
 
 import { formerAuthor, formerNameIn } from '../../../chat/text/former-author.ts';
 import { clearingIn, isCleared, withFile, type ConversationLine } from '../../../client/server-line.ts';
+import type { ThreadSummary } from '../../../client/thread-summaries.ts';
 import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
 /**
@@ -367,65 +368,12 @@ export const firstId = (pages: readonly Page[]): number | undefined => pages[0]?
 
 export const lastId = (pages: readonly Page[]): number | undefined => pages.at(-1)?.lines.at(-1)?.id;
 
-/** A summary of the replies to a message. */
-export interface ReplySummary {
-  /** The number of replies. */
-  readonly count: number;
-  readonly last: ConversationLine;
-  /** Set if `last` is the user's crossed reply, and so has not read this last one before it. */
-  readonly beforeCrossed?: ConversationLine | undefined;
-  /** The authors of the latest replies, at most `MAX_REPLIERS`, the most recent last. */
-  readonly repliers: readonly string[];
-}
-
-const MAX_REPLIERS = 4;
-
 /** A deleted reply stays in its thread, because others may have replied to it. */
 export const isReply = (line: ConversationLine): boolean =>
   line.about > 0 && (isText(line) || line.kind === 'deleted');
 
+/** What the page shows of the replies to a message (`reply-summaries.ts`). */
+export type ReplySummary = Pick<ThreadSummary, 'count' | 'lastTime' | 'repliers' | 'lastComment'>;
+
 /** Reply summaries, by the ID of each thread's first message. */
 export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
-
-/**
- * Summarizes the direct and indirect replies among the loaded lines, for the "3 replies" button below a
- * message. It omits a message whose only reply is directly below it, because that reply is visible anyway. A
- * comment (a reply that appears only in its thread) is not visible there, so it always counts.
- */
-export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
-  const rootById = new Map<number, number>();
-  const summaries = new Map<number, ReplySummary>();
-  /** For each message whose only reply is directly below it: the last line of that reply. */
-  const adjacentReplies = new Map<number, ConversationLine>();
-  /** The last message so far that the room shows. */
-  let previousId = 0;
-
-  for (const line of pages.flatMap(({ lines }) => lines)) {
-    // A reply to a reply belongs to the same thread as that one.
-    const rootId = rootById.get(line.about) ?? line.about;
-    if (isReply(line)) rootById.set(line.id, rootId);
-    if (!isText(line) || line.isContinued === true) continue;
-
-    const isShownInRoom = line.isComment !== true;
-    if (line.about > 0) {
-      const before = summaries.get(rootId);
-      const count = (before?.count ?? 0) + 1;
-      const others = before?.repliers.filter((name) => name !== line.from) ?? [];
-      const repliers = [...others, line.from].slice(-MAX_REPLIERS);
-      const beforeCrossed = line.isCrossed && (before?.beforeCrossed ?? before?.last);
-      summaries.set(rootId, { count, last: line, beforeCrossed, repliers });
-
-      // A file without a caption, directly after the same author's reply, is part of that reply.
-      const adjacentReply = adjacentReplies.get(rootId);
-      const extendsReply =
-        adjacentReply?.id === previousId && adjacentReply.from === line.from && line.file?.caption === '';
-      const isOnlyReplyBelowRoot = count === 1 && previousId === rootId;
-      if (isShownInRoom && (isOnlyReplyBelowRoot || extendsReply)) adjacentReplies.set(rootId, line);
-      else adjacentReplies.delete(rootId);
-    }
-    if (isShownInRoom) previousId = line.id;
-  }
-
-  for (const rootId of adjacentReplies.keys()) summaries.delete(rootId);
-  return summaries;
-}

@@ -31,14 +31,12 @@ export function threadsWithNewReplies(
   summaries: ReplySummaries,
   readAtOpening: number,
 ): ReadonlySet<number> {
-  const { activity, account } = state;
+  const { activity } = state;
   if (activity === null) return new Set();
 
   const threads = new Set(unreadEntries(state).map(({ thread }) => thread));
-  for (const [thread, summary] of summaries) {
-    const last = summary.beforeCrossed ?? summary.last;
-    const isNew =
-      last.id > readAtOpening && isUnopenedComment(last, thread, account?.name ?? '', activity.done);
+  for (const [thread, { lastComment }] of summaries) {
+    const isNew = lastComment > readAtOpening && !isMarked(activity.done, lastComment, thread);
     if (isNew && !activity.muted.includes(thread)) threads.add(thread);
   }
   return threads;

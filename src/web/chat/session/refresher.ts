@@ -117,6 +117,9 @@ export class Refresher {
     const { kind, conversation: name, about } = line;
     const state = this.#parts.state.value;
 
+    // A reply, or an edit or a deletion of one, may belong to a thread that begins in an excerpt.
+    if (about > 0) this.#parts.annotations.summaries.markStale(name);
+
     // A purge removes one author's lines. It has only the name, and another account may have had that too.
     const purgedRange = clearingIn(line);
     if (purgedRange !== null) this.#markLines(name, purgedRange, 'known');
@@ -189,6 +192,9 @@ export class Refresher {
     const stale = this.#stale;
     const { first, last } = stale.lines.get(keyOf(name)) ?? range;
     stale.lines.set(keyOf(name), { first: Math.min(first, range.first), last: Math.max(last, range.last) });
+
+    // Summaries also count the replies that are not loaded.
+    this.#parts.annotations.summaries.markStale(name);
 
     // Activity (the user's mentions and replies) is stale from its oldest entry in the range. If a room may
     // have new lines, any of them could add an entry.

@@ -16,7 +16,8 @@ import {
   type ChatState,
 } from '../../../../src/web/chat/model/chat-state.ts';
 import type { Conversation } from '../../../../src/web/chat/model/conversation.ts';
-import { summarizeReplies, withExcerpt, withOlderLines } from '../../../../src/web/chat/model/history.ts';
+import { summarizeReplies } from '../../../../src/web/chat/model/reply-summaries.ts';
+import { withExcerpt, withOlderLines } from '../../../../src/web/chat/model/history.ts';
 import { groupIntoRows, loadedMessage } from '../../../../src/web/chat/model/rows.ts';
 import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
 import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
@@ -90,7 +91,7 @@ describe('comment', () => {
   it("counts in the reply summary of the thread's first message, even below a deleted comment", () => {
     /** Each summary as [ID of the thread's first message, number of replies]. */
     const counts = (...lines: readonly ConversationLine[]) =>
-      [...summarizeReplies(roomIn(stateAfter(...lines)).pages)].map(([id, { count }]) => [id, count]);
+      [...summarizeReplies(roomIn(stateAfter(...lines)).pages, 'ann')].map(([id, { count }]) => [id, count]);
 
     expect(counts(comment(11, 10))).toEqual([[10, 1]]);
     // A comment with two files counts once.

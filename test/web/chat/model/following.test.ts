@@ -7,7 +7,7 @@ import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import type { Activity } from '../../../../src/web/chat/model/activity.ts';
 import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import { followActionFor } from '../../../../src/web/chat/model/following.ts';
-import { summarizeReplies } from '../../../../src/web/chat/model/history.ts';
+import { summarizeReplies } from '../../../../src/web/chat/model/reply-summaries.ts';
 import { threadsWithNewReplies } from '../../../../src/web/chat/model/new-replies.ts';
 
 /** A thread's first message, by ben. */
@@ -26,7 +26,7 @@ const commentsBy = (...names: readonly string[]): ConversationLine[] =>
   names.map((from, at) => ({ ...FIRST, id: 11 + at, from, about: FIRST.id, isComment: true }));
 
 const summariesOf = (replies: readonly ConversationLine[]) =>
-  summarizeReplies([{ key: 0, lines: [FIRST, ...replies] }]);
+  summarizeReplies([{ key: 0, lines: [FIRST, ...replies] }], 'ann');
 
 /** The page of ann, who is in #g. */
 const stateWith = (activity: Partial<Activity>): ChatState => ({

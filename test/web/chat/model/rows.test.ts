@@ -104,9 +104,9 @@ describe('grouping of messages into rows', () => {
 
     // The second argument has the summaries of replies, by message ID. The third is the current time.
     expect(isLineShown(deleted, new Map(), sentMs)).toBe(false);
-    expect(isLineShown(deleted, new Map([[1, { count: 2, last: deleted, repliers: [] }]]), sentMs)).toBe(
-      true,
-    );
+    expect(
+      isLineShown(deleted, new Map([[1, { count: 2, lastTime: '', lastComment: 0, repliers: [] }]]), sentMs),
+    ).toBe(true);
 
     // The text of a deleted message names the operator who deleted it.
     expect(isLineShown({ ...deleted, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);

@@ -6,7 +6,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { summarizeReplies, type Page } from '../../../../src/web/chat/model/history.ts';
+import type { Page } from '../../../../src/web/chat/model/history.ts';
+import { summarizeReplies } from '../../../../src/web/chat/model/reply-summaries.ts';
 import { currentThreadLines, rootlessThreads } from '../../../../src/web/chat/model/threads.ts';
 
 /** A message from mia with this ID. It replies to the message with the ID `about`, unless that is 0. */
@@ -22,30 +23,31 @@ const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
 /** A conversation's loaded history, with one page for each line. */
 const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
   lines.map((entry) => ({ key: entry.id, lines: [entry] }));
+const summarize = (loaded: readonly Page[]) => summarizeReplies(loaded, 'ann');
 
 it('summarizeReplies counts nested replies for the first message of the thread', () => {
   const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
 
   // The replies 12, 14 and 15 form a chain below 11, and 16 replies to 13.
-  expect([...summarizeReplies(all)]).toMatchObject([
-    [11, { count: 3, last: { time: '2026-12-21T02:00:15.000Z' } }],
-    [13, { count: 1, last: { time: '2026-12-21T02:00:16.000Z' } }],
+  expect([...summarize(all)]).toMatchObject([
+    [11, { count: 3, lastTime: '2026-12-21T02:00:15.000Z' }],
+    [13, { count: 1, lastTime: '2026-12-21T02:00:16.000Z' }],
   ]);
 });
 
 it('summarizeReplies skips a single reply directly below its message, and deleted replies', () => {
-  expect([...summarizeReplies(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
-  expect([...summarizeReplies(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
-  expect([...summarizeReplies(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
+  expect([...summarize(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
+  expect([...summarize(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
+  expect([...summarize(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
 
   // Two replies get a summary.
-  expect([...summarizeReplies(pages(line(11), line(12, 11), line(13, 11))).keys()]).toEqual([11]);
+  expect([...summarize(pages(line(11), line(12, 11), line(13, 11))).keys()]).toEqual([11]);
 
   // Two pictures in one row count as a single reply, but not if another message separates them.
   const file = { id: 'f', name: 'a.jpg', type: 'image/jpeg', bytes: 1, width: 4, height: 3, isGone: false };
   const picture = (id: number, caption = '') => ({ ...line(id, 11), file: { ...file, caption } });
-  expect([...summarizeReplies(pages(line(11), picture(12, 'look'), picture(13)))]).toEqual([]);
-  expect([...summarizeReplies(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
+  expect([...summarize(pages(line(11), picture(12, 'look'), picture(13)))]).toEqual([]);
+  expect([...summarize(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
 });
 
 it('currentThreadLines applies later edits and replies to a loaded thread', () => {
@@ -89,7 +91,7 @@ it('every comment can be reached from the room, whichever messages are missing',
       // missing. `buttons` has the ID of the line that each of them starts from.
       const all = pages(...lines);
       const links = [...rootlessThreads({ pages: all, older: 'nothing' }, new Map()).values()];
-      const summaries = summarizeReplies(all);
+      const summaries = summarize(all);
       const buttons = [
         ...lines.filter(({ id, isComment }) => !isComment && summaries.has(id)).map(({ id }) => id),
         ...links.filter(({ rootId }) => summaries.has(rootId)).map(({ replyId }) => replyId),

@@ -9,6 +9,7 @@ import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { fieldReader, readChat, readRoom, type Chat } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
+import type { ThreadSummary } from '../../../../src/client/thread-summaries.ts';
 import { entriesOf, unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { isRoom, keyOf, type Conversation } from '../../../../src/web/chat/model/conversation.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
@@ -23,6 +24,8 @@ import {
   profileText,
   roomText,
   rowsOf,
+  summariesOf,
+  summaryText,
   undeliveredAmong,
 } from './shown.ts';
 import type { Stored } from './stored.ts';
@@ -122,6 +125,7 @@ export class Check {
     const rows = this.#stored.rows(name, loadedRange(page));
     this.#expect(`the lines of ${name}`, rowsOf(page, loadedLines(page)), rows);
     this.#expect(`the pins of ${name}`, pins.map(lineText), this.#textsOf(this.#stored.pins(name)));
+    this.#checkSummaries(name);
 
     const { thread, composer, repliedToId } = page.screen;
     this.#expect('the thread', thread.map(lineText), this.#textsOf(thread.map(({ id }) => id)));
@@ -136,6 +140,28 @@ export class Check {
       'the composer',
       [quoteText(composer.replyingTo)],
       [quoteText(this.#stored.line(repliedToId))],
+    );
+  }
+
+  #checkSummaries(name: string): void {
+    const page = this.#page;
+    const lines = loadedLines(page);
+    const summaries = summariesOf(page);
+    const shown = lines.flatMap(({ id, about }) => {
+      const summary = about === 0 ? summaries.get(id) : undefined;
+      return summary === undefined ? [] : summaryText(id, summary);
+    });
+
+    // Exempt: a thread without a summary, whose one reply is in the room. Further ones are its files.
+    const isInRoom = ({ id, count, lastReply }: ThreadSummary): boolean => {
+      const reply = lines.find((line) => line.id === lastReply);
+      return !summaries.has(id) && reply !== undefined && !reply.isComment && (count === 1 || !!reply.file);
+    };
+    const stored = this.#stored.summaries(name, loadedRange(page)).filter((it) => !isInRoom(it));
+    this.#expect(
+      `the summaries of ${name}`,
+      shown,
+      stored.map((it) => summaryText(it.id, it)),
     );
   }
 

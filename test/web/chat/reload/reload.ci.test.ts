@@ -80,6 +80,7 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a quote': /\[quotes \d/,
   'a hidden quote': /\[quotes hidden/,
   'a reaction': /\[reaction /,
+  "a thread's summary": /^summary of /,
   'a pin': /^pin /,
   'a reply in the open thread': /^thread .* about=[1-9]/,
   'the name of a room operator who deleted a message': /deleted by/,

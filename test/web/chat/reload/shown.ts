@@ -18,9 +18,14 @@ import {
   previewOf,
   type Conversation,
 } from '../../../../src/web/chat/model/conversation.ts';
-import { notifiedCount } from '../../../../src/web/chat/model/history.ts';
+import {
+  notifiedCount,
+  type ReplySummaries,
+  type ReplySummary,
+} from '../../../../src/web/chat/model/history.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
 import type { IdRange } from '../../../../src/web/chat/model/reloading.ts';
+import { summarizeReplies } from '../../../../src/web/chat/model/reply-summaries.ts';
 import type { Page } from './page.ts';
 
 /** Where the details of a line come from. Undefined means that a quote has not been loaded. */
@@ -126,6 +131,16 @@ export function loadedLines({ screen }: Page): readonly ConversationLine[] {
   const conversation = screen.open?.conversation;
   return (conversation?.excerpt ?? conversation)?.pages.flatMap(({ lines }) => lines) ?? [];
 }
+
+/** The reply summaries of the open conversation. */
+export function summariesOf({ screen, user }: Page): ReplySummaries {
+  const conversation = screen.open?.conversation;
+  const { pages = [] } = conversation?.excerpt ?? conversation ?? {};
+  return summarizeReplies(pages, user, conversation?.summariesFromNode);
+}
+
+export const summaryText = (id: number, { count, lastTime, repliers, lastComment }: ReplySummary): string =>
+  `summary of ${id}: ${count} until ${lastTime} by ${repliers.join()} comment=${lastComment}`;
 
 /** The messages of which the page has copies, in one list for each place that has any. */
 export function copiesOf(page: Page): readonly (readonly ConversationLine[])[] {

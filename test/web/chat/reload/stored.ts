@@ -9,17 +9,18 @@ import { readEntriesIn } from '../../../../src/chat/text/entry-marks.ts';
 import { NOTHING_READ, isUnread } from '../../../../src/chat/text/unread.ts';
 import type { ActivityEntry } from '../../../../src/chat/views/activity.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
-import { fieldsOf } from '../../../../src/chat/views/format-lines.ts';
+import { fieldsOf, isoTime } from '../../../../src/chat/views/format-lines.ts';
 import {
   clearingIn,
   isCleared,
   parseConversationLine,
   type ConversationLine,
 } from '../../../../src/client/server-line.ts';
+import type { ThreadSummary } from '../../../../src/client/thread-summaries.ts';
 import { withFileUrl } from '../../../../src/transport/pipe/files.ts';
 import type { Entry } from '../../../../src/web/chat/model/activity.ts';
 import { isText } from '../../../../src/web/chat/model/conversation.ts';
-import { ALL_IDS } from '../../../../src/web/chat/model/reloading.ts';
+import { ALL_IDS, type IdRange } from '../../../../src/web/chat/model/reloading.ts';
 import { blocking } from '../../../chat/views/blocking-views.ts';
 import type { Cluster } from './cluster.ts';
 import { rowText, type Details } from './shown.ts';
@@ -87,6 +88,19 @@ export class Stored {
       after = page?.upTo ?? 0;
     } while (after > 0);
     return ids;
+  }
+
+  /** The summaries of the threads that begin in a range. */
+  summaries(conversation: string, { first, last }: IdRange): readonly ThreadSummary[] {
+    const page = withoutYielding(
+      this.#cluster.views.threadSummaries(this.#account, { conversation, first, last }),
+    );
+    if (typeof page === 'string') return [];
+
+    const threads = page.threads.map((it) => ({ ...it, lastTime: isoTime(it.lastMs) }));
+    return page.next === 0
+      ? threads
+      : [...threads, ...this.summaries(conversation, { first: page.next, last })];
   }
 
   /** The lines of Activity or of the account's threads, newest first. */
