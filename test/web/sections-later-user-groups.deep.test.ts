@@ -283,8 +283,8 @@ describe('Later (needs Chromium)', () => {
     await other.getByText('A message is scheduled for').waitFor({ state: 'detached' });
     expect(await other.locator('.composer textarea').inputValue()).toBe('');
     await other.locator('.later-entry .unsent.failed').click();
-    await button('Try again', other).click();
     await item('too early', other).getByText('That time has passed.').waitFor();
+    expect(await button('Try again', other).count()).toBe(0);
     await expectAccessible(other);
     await button('Remove', other).press('Enter');
     await button('Remove', other.getByRole('group', { name: 'Discard this text?' })).press('Enter');

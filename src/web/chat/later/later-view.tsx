@@ -20,7 +20,7 @@ import { useItemSheets } from './item-sheets.tsx';
 import { LaterRow } from './later-row.tsx';
 import { laterFilter } from './message-parts.tsx';
 import { ReminderDialog } from './timer-dialog.tsx';
-import { UnsentCommand } from './unsent-commands.tsx';
+import { RefusedTimerDialog, UnsentCommand, type RefusedTimer } from './unsent-commands.tsx';
 
 const FILTER_LABELS = {
   all: 'laterAll',
@@ -55,6 +55,7 @@ export const LaterEntry = ({ items, isOpen, unsent }: LaterEntryProps): JSX.Elem
 export function LaterView({ state, session }: ChatProps): JSX.Element {
   const filter = useStore(laterFilter);
   const [isAdding, setIsAdding] = useState(false);
+  const [refusedTimer, setRefusedTimer] = useState<RefusedTimer | null>(null);
   const [problem, setProblem] = useState('');
   const isLoaded = useLoading({ state, session });
   const isMounted = useIsMounted();
@@ -90,7 +91,13 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
         {unsent.length > 0 && (
           <ul>
             {unsent.map((it, at) => (
-              <UnsentCommand key={`${at} ${it.command}`} unsent={it} state={state} session={session} />
+              <UnsentCommand
+                key={`${at} ${it.command}`}
+                unsent={it}
+                state={state}
+                session={session}
+                onEdit={setRefusedTimer}
+              />
             ))}
           </ul>
         )}
@@ -117,6 +124,14 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
         ))}
       </div>
       {sheet}
+      {refusedTimer !== null && (
+        <RefusedTimerDialog
+          timer={refusedTimer}
+          state={state}
+          session={session}
+          onClose={() => setRefusedTimer(null)}
+        />
+      )}
       {isAdding && (
         <ReminderDialog
           session={session}

@@ -1,16 +1,23 @@
 /* The rows of Later for the commands that the cluster has refused, or has not confirmed yet. */
 
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { escapeText } from '../../../chat/text/visible-text.ts';
+import type { LaterItem } from '../../../client/later.ts';
 import { say } from '../i18n/say.ts';
 import { RawText } from '../messages/text.tsx';
 import { DiscardButton } from '../messages/unsent-messages.tsx';
+import { withShownMentions } from '../model/edited-mentions.ts';
+import { hasTimePassed } from '../model/late-timers.ts';
 import { dropCommand } from '../model/later.ts';
 import { conversationName } from '../model/names.ts';
 import type { Outgoing, Refused } from '../model/outgoing.ts';
+import { initialWhen } from '../model/when.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { useCopy } from '../ui/clipboard.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { IconRow } from './later-row.tsx';
+import { TimerDialog } from './timer-dialog.tsx';
 
 /** The translation keys for each command's title and refusal. */
 const TEXTS = {
@@ -23,14 +30,49 @@ const TEXTS = {
 
 interface UnsentCommandProps extends ChatProps {
   readonly unsent: Outgoing | Refused;
+  /** Opens `RefusedTimerDialog`, which has to outlast this row. */
+  readonly onEdit: (timer: RefusedTimer) => void;
 }
 
-export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): JSX.Element {
+/** A refused command that sets a timer, with what its dialog needs. */
+export interface RefusedTimer extends Pick<LaterItem, 'kind' | 'to' | 'message'> {
+  readonly refused: Refused;
+  /** Returns the same command with another time, up to its text. */
+  readonly commandAt: (when: string) => string;
+}
+
+/** Returns null for any other command, and for the change of an item that is gone. */
+function readTimer(refused: Refused, items: readonly LaterItem[]): RefusedTimer | null {
+  const [verb, first = '', second = ''] = (refused.command ?? '').split('|');
+  if (verb === 'remind')
+    return {
+      refused,
+      kind: 'reminder',
+      to: '',
+      message: Number(second),
+      commandAt: (when) => `remind|${when}|${second}|`,
+    };
+
+  const commandAt = (when: string): string => `${verb}|${first}|${when}|`;
+  if (verb === 'schedule') return { refused, kind: 'post', to: first, message: 0, commandAt };
+
+  const item = verb === 'later-change' ? items.find(({ number }) => number === Number(first)) : undefined;
+  return item === undefined ? null : { ...item, refused, commandAt };
+}
+
+export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandProps): JSX.Element {
   const { command = '', text } = unsent;
   const [verb, target = ''] = command.split('|');
   const [title, failure] = TEXTS[verb as keyof typeof TEXTS];
   const dropped = state.later.find((item) => command === dropCommand(item));
   const [copyOutcome, copy] = useCopy(text);
+
+  // A past time is always refused, unless the item has it already. A new reminder comes at once instead.
+  const keepsTime = state.later.some(({ number, due }) =>
+    command.startsWith(`later-change|${number}|${due}|`),
+  );
+  const mayRetry = !hasTimePassed(command, Date.now()) || keepsTime || verb === 'remind';
+  const timer = 'why' in unsent ? readTimer(unsent, state.later) : null;
 
   const dismiss = (): void => session.sender.dismiss(unsent);
   const retry = (): void => {
@@ -50,9 +92,16 @@ export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): J
             {say(failure, { why: unsent.why })}
           </p>
           <div class="actions outlined">
-            <button type="button" onClick={oncePerDoubleClick(retry)}>
-              {say('tryAgain')}
-            </button>
+            {mayRetry && (
+              <button type="button" onClick={oncePerDoubleClick(retry)}>
+                {say('tryAgain')}
+              </button>
+            )}
+            {timer !== null && (
+              <button type="button" aria-haspopup="dialog" onClick={() => onEdit(timer)}>
+                {say('chooseAnotherTime')}
+              </button>
+            )}
             {text !== '' && (
               <button type="button" onClick={copy}>
                 {say(copyOutcome ?? 'copyText')}
@@ -65,5 +114,39 @@ export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): J
         <p class="soft">{say('unsentYet')}</p>
       )}
     </IconRow>
+  );
+}
+
+interface RefusedTimerDialogProps extends ChatProps {
+  readonly timer: RefusedTimer;
+  readonly onClose: () => void;
+}
+
+/** Sends a refused timer again, with another time. */
+export function RefusedTimerDialog({ timer, state, session, onClose }: RefusedTimerDialogProps): JSX.Element {
+  const { refused, kind, to, message, commandAt } = timer;
+  const [shown] = useState(() => withShownMentions(refused.text, state.people, state.userGroups));
+  const [text, setText] = useState(shown.text);
+
+  // The new command replaces the row. Otherwise a reload would leave both, and a post could go out twice.
+  const onSending = () => {
+    session.sender.dismiss(refused);
+    return (isReturned: boolean): void => {
+      if (isReturned) session.sender.refuse(refused);
+    };
+  };
+
+  return (
+    <TimerDialog
+      {...{ session, kind, to, text, onSending, onClose }}
+      title={kind === 'post' ? say('sendLaterTo', { name: conversationName(state, to) }) : say('remindMe')}
+      mentions={shown.mentions}
+      sentBefore={refused.text}
+      when={initialWhen('in1Hour')}
+      mayRepeat
+      needsText={message === 0}
+      onText={setText}
+      commandFor={(when, words) => commandAt(when) + escapeText(words)}
+    />
   );
 }

@@ -4,7 +4,9 @@
  */
 
 import { DAY_MS } from '../../../base/units.ts';
+import type { ClientReply } from '../../../client/client-types.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
+import { lateReminderCommand } from '../model/late-timers.ts';
 import { refusedBy, outgoingOf, type Outgoing, type Refused } from '../model/outgoing.ts';
 import { hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
 import { PageClient } from './page-client.ts';
@@ -48,12 +50,17 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
       client.request(line),
     );
   };
+  const onReply = (reply: ClientReply): void => {
+    const dueNow = lateReminderCommand(reply, Date.now());
+    if (dueNow !== null) return void client.request(dueNow).then(onReply);
+
+    const refused = refusedBy(reply, conversationById);
+    if (refused !== null && account !== null) heir.onRefused(account.name, refused);
+  };
   const client = new PageClient(device, devices, {
     save,
     onEvent: (event) => {
-      if (event.kind !== 'reply' || account === null) return;
-      const refused = refusedBy(event.reply, conversationById);
-      if (refused !== null) heir.onRefused(account.name, refused);
+      if (event.kind === 'reply') onReply(event.reply);
     },
   });
 
