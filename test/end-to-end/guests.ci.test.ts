@@ -114,7 +114,7 @@ it('an operator invites guests once sign-up is no longer open, and cannot open i
     expect(created).toContain(`It makes a guest of ${room}, who can read its earlier messages.`);
     expect(await conclave(cluster, 'invitations', 'list')).toContain(`guest of ${room}: ${name}`);
 
-    const [, code] = new RegExp(`${PUBLIC_URL}/#invitation=(\\S+)`).exec(created)!;
+    const [, code] = new RegExp(`${PUBLIC_URL}/#invitation=(\\w+)&guest=${room.slice(1)}\\s`).exec(created)!;
     await connect('n2', `register|${code}|${name}|${PASSWORD}`);
   }
 

@@ -19,6 +19,21 @@ export const PASSWORD = 'plum-harbour-7';
 export const button = ({ page }: Person, name: string): Locator =>
   page.getByRole('button', { name, exact: true });
 
+/** Sends a request as the cluster's operator, and expects success. */
+export async function operate(
+  cluster: RealCluster,
+  method: 'POST' | 'DELETE',
+  path: string,
+  body = {},
+): Promise<void> {
+  const reply = await sendAdminRequest(
+    formatAddress(cluster.node('n1').http),
+    { method, path, body },
+    operatorCredentials({ config: cluster.config.file }),
+  );
+  expect(reply.code, reply.message).toBe('done');
+}
+
 export class GuestChat {
   readonly cluster: RealCluster;
   readonly accounts: Accounts;
@@ -41,14 +56,8 @@ export class GuestChat {
     return chat;
   }
 
-  /** Sends a request as the cluster's operator, and expects success. */
-  async operator(method: 'POST' | 'DELETE', path: string, body = {}): Promise<void> {
-    const reply = await sendAdminRequest(
-      formatAddress(this.cluster.node('n1').http),
-      { method, path, body },
-      operatorCredentials({ config: this.cluster.config.file }),
-    );
-    expect(reply.code, reply.message).toBe('done');
+  operator(method: 'POST' | 'DELETE', path: string, body = {}): Promise<void> {
+    return operate(this.cluster, method, path, body);
   }
 
   /** Creates an open room that shows its history, with Mia and Ben in it. */

@@ -10,6 +10,7 @@ import { added, type ValuesOf } from '../schema/group.ts';
 import { account, digest, text, whole } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { invitationUrl } from '../text/invitation-link.ts';
 import { addressesIn } from '../text/mail-addresses.ts';
 import { MAX_RECIPIENT_CHARACTERS, toRecipients } from '../state/invited-addresses.ts';
 import { isOn } from '../state/login-and-mail.ts';
@@ -156,11 +157,12 @@ export const invite = defineOperatorCommand('invite', {
     ...(to !== '' && { to }),
     ...(guest !== undefined && { guestRoom: withRoomPrefix(guest) }),
   }),
-  formatReply: ({ count, secret, page }, { uses, days, to }) => {
+  formatReply: ({ count, secret, page }, { uses, days, to, guest }) => {
     const accounts = maxAccounts(uses, to);
+    const link = page === null ? null : invitationUrl(page, { code: secret, guestRoom: guest });
     return (
       `Created invitation ${count} for ${accounts === 1 ? 'one account' : `${accounts} accounts`}, valid for ${days} days. With nc: ` +
-      `register|${secret}|NAME|PASSWORD${page === null ? '' : `\nIn a browser: ${page}/#invitation=${secret}`}`
+      `register|${secret}|NAME|PASSWORD${link === null ? '' : `\nIn a browser: ${link}`}`
     );
   },
 });

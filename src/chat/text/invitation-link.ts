@@ -10,12 +10,26 @@ export interface InvitationLink {
   readonly mail: string;
   /** The account name of the user who invites; empty if it is not known. */
   readonly by: string;
+  /** The room of a guest, such as `#acme`. Empty does not prove a full account: older links name no room. */
+  readonly guestRoom: string;
 }
 
+type KnownFields = Pick<InvitationLink, 'code'> & {
+  readonly [Name in 'mail' | 'by' | 'guestRoom']?: string | undefined;
+};
+
+/** The name of an account, or that of a room without its `#`. It leaves no space for a sentence. */
+const NAME = /^[\w.-]{1,32}$/;
+
 /** @param site the URL of the chat page, without a slash at its end. */
-export function invitationUrl(site: string, { code, mail, by }: InvitationLink): string {
+export function invitationUrl(
+  site: string,
+  { code, mail = '', by = '', guestRoom = '' }: KnownFields,
+): string {
+  const guest = guestRoom.replace(/^#/, '');
+
   // Mail programs leave a period at the end out of a link, and a name may end in one. So the address is last.
-  const fields = Object.entries({ invitation: code, by, mail }).filter(([, value]) => value !== '');
+  const fields = Object.entries({ invitation: code, guest, by, mail }).filter(([, value]) => value !== '');
   return `${site}/#${new URLSearchParams(fields).toString()}`;
 }
 
@@ -27,5 +41,8 @@ export function readInvitationLink(hash: string): InvitationLink | null {
   const matching = (name: string, pattern: RegExp): string => pattern.exec(fields.get(name) ?? '')?.[0] ?? '';
   const code = matching('invitation', /^[\w-]+$/);
   if (code === '') return null;
-  return { code, mail: matching('mail', /^[!-~]{3,254}$/), by: matching('by', /^[\w.-]{1,32}$/) };
+
+  const guest = matching('guest', NAME);
+  const guestRoom = guest === '' ? '' : `#${guest}`;
+  return { code, mail: matching('mail', /^[!-~]{3,254}$/), by: matching('by', NAME), guestRoom };
 }

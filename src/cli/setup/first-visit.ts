@@ -17,7 +17,7 @@ export const firstSite = (nodes: readonly NodeConfig[]): string => nodes.slice(0
 export function signUpStep(nodes: readonly NodeConfig[], code: string): readonly [string, string] {
   return [
     `Create your account with this invitation. It works once, within ${FIRST_INVITATION.days} days, and is not shown again:`,
-    invitationUrl(firstSite(nodes), { code, mail: '', by: '' }),
+    invitationUrl(firstSite(nodes), { code }),
   ];
 }
 

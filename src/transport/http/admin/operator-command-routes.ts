@@ -13,6 +13,7 @@ import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/
 import { offeredCommands } from '../../../chat/operator/offered-commands.ts';
 import type { DeclaredOperatorCommand, Parameter } from '../../../chat/operator/operator-command.ts';
 import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';
+import { invitationUrl } from '../../../chat/text/invitation-link.ts';
 import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
@@ -144,9 +145,10 @@ class CommandCall {
 
     // Only invitations have recipients (in `to`). For other commands no email is sent.
     const { page } = details;
+    const { guest }: { readonly guest?: string } = args;
     const emailReport = this.#requests.emailInvitation(
       args,
-      page === null ? null : `${page}/#invitation=${secret}`,
+      page === null ? null : invitationUrl(page, { code: secret, guestRoom: guest }),
       message,
     );
 

@@ -4,7 +4,6 @@
  */
 
 import { useEffect, useState } from 'preact/hooks';
-import { readInvitationLink } from '../../../chat/text/invitation-link.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { say } from '../i18n/say.ts';
 import { conversationAddress } from '../model/conversation.ts';
@@ -13,16 +12,18 @@ import { useHasLastedLong } from '../navigation/connection-banner.tsx';
 import type { SignInOutcome } from '../session/chat-session.ts';
 import {
   fetchPageSetting,
+  forgetInvitation,
+  invitationLink,
   pageSetting,
   resetLink,
   hasSsoTicket,
   isSsoRequiredOfAll,
   mayHaveAccount,
 } from '../session/page-parameters.ts';
+import { interruptedSignUp } from '../session/sign-up.ts';
 import { completeSsoLogin, forgetSsoPurpose, ssoPurposeName } from '../session/sso-login.ts';
-import { useStore } from '../session/store.ts';
+import { Store, useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
-import { confirmAddress } from './address-reminder.tsx';
 import { refuseWeakPassword } from './new-password.ts';
 
 /**
@@ -59,6 +60,10 @@ export interface SignInState {
   readonly resetName: string | undefined;
   /** The account name that the invitation's link gives as its sender; empty if there is none. */
   readonly invitedBy: string;
+  /** The room for which the link claims to create a guest; empty if there is none. */
+  readonly guestRoom: string;
+  /** The account of a sign-up whose reply was lost, if any. It may or may not exist. */
+  readonly interruptedName: string | undefined;
   /** Whether the form asks for the new account's email address. */
   readonly asksForMail: boolean;
 
@@ -79,14 +84,18 @@ export interface SignInState {
   readonly attempt: (request: () => Promise<SignInOutcome>) => Promise<void>;
 }
 
+/** Whether a request of the form is under way. That outlasts the form, which the chat replaces earlier. */
+export const isSigningIn = new Store(false);
+
 export function useSignIn(tab: Tab): SignInState {
   const { session, lastAccountName, signedInTab } = tab;
   useStore(tab.storageRevision);
   const reset = useStore(resetLink);
-  const [link] = useState(() => readInvitationLink(location.hash));
+  const link = useStore(invitationLink);
+  const [interruptedName] = useState(() => interruptedSignUp()?.name);
   const [typed, setTyped] = useState<Typed>(() => ({
     invitation: link?.code ?? '',
-    name: reset?.name ?? ssoPurposeName('link') ?? lastAccountName ?? '',
+    name: reset?.name ?? ssoPurposeName('link') ?? interruptedName ?? lastAccountName ?? '',
     account: '',
     mail: link?.mail ?? '',
     password: '',
@@ -94,7 +103,7 @@ export function useSignIn(tab: Tab): SignInState {
   }));
   const type = (change: Partial<Typed>): void => setTyped((now) => ({ ...now, ...change }));
 
-  const [isBusy, setIsBusy] = useState(false);
+  const isBusy = useStore(isSigningIn);
   // A slow request can be aborted, but none is sent while the page still checks a new password.
   const [isChecking, setIsChecking] = useState(false);
   const isAskingForCode = useStore(session.codes.request) !== null;
@@ -108,7 +117,12 @@ export function useSignIn(tab: Tab): SignInState {
       void fetchPageSetting('registration').then(asRegistration).then(setRegistration);
   }, []);
 
-  const start: Start = { isReset: reset !== null, isInvited: typed.invitation !== '', registration };
+  const start: Start = {
+    isReset: reset !== null,
+    isInvited: typed.invitation !== '',
+    isInterrupted: interruptedName !== undefined,
+    registration,
+  };
   const [mode, setMode] = useState(() => firstMode(tab, start));
   const switchMode = (next: Mode): void => {
     setMode(next);
@@ -130,12 +144,12 @@ export function useSignIn(tab: Tab): SignInState {
     switch (outcome.kind) {
       case 'done':
         resetLink.change(() => null);
-        forgetSsoPurpose();
-        return forgetInvitation();
+        return forgetSsoPurpose();
       case 'welcomed':
+        showOutcome({ kind: 'done' });
         forgetInvitation();
         // The new account has joined the default room. Opens it, unless the URL already names a target.
-        if (location.hash === '') location.hash = conversationAddress(outcome.room);
+        if (location.hash === '' && outcome.room !== null) location.hash = conversationAddress(outcome.room);
         return;
       case 'refused':
         return outcome.reason === 'must-link' ? setMode('link') : setProblem(outcome.why);
@@ -154,21 +168,16 @@ export function useSignIn(tab: Tab): SignInState {
   };
 
   const attempt: SignInState['attempt'] = async (request) => {
-    setIsBusy(true);
+    isSigningIn.change(() => true);
     setProblem('');
-    const outcome = await request();
-    setIsBusy(false);
-    showOutcome(outcome);
+    showOutcome(await request());
+    isSigningIn.change(() => false);
   };
 
   const asksForMail = mode === 'create' && typed.invitation !== '' && pageSetting('mail') !== null;
-  const createAccount = async (): Promise<SignInOutcome> => {
-    const outcome = await session.createAccount(newName, typed.password, typed.invitation.trim());
-
+  const createAccount = (): Promise<SignInOutcome> => {
     const mail = asksForMail ? typed.mail.trim() : '';
-    const isCreated = outcome.kind === 'done' || outcome.kind === 'welcomed';
-    if (isCreated && mail !== '') void confirmAddress(session, mail);
-    return outcome;
+    return session.createAccount({ ...newName, mail }, typed.password, typed.invitation.trim());
   };
 
   const checkNewPassword = async (): Promise<SignInOutcome | null> => {
@@ -216,12 +225,17 @@ export function useSignIn(tab: Tab): SignInState {
       void attempt(() => tab.shareLoginOf(signedInTab)).then(showForm);
   }, []);
 
+  // What a link says does not apply to another code.
+  const typedLink = link?.code === typed.invitation.trim() ? link : null;
+
   return {
     mode,
     switchMode,
     registration,
     resetName: reset?.name,
-    invitedBy: link?.by ?? '',
+    invitedBy: typedLink?.by ?? '',
+    guestRoom: typedLink?.guestRoom ?? '',
+    interruptedName,
     asksForMail,
     typed,
     type,
@@ -251,16 +265,22 @@ interface Start {
   readonly isReset: boolean;
   /** Whether it was through a link with an invitation code. */
   readonly isInvited: boolean;
+  /** Whether an earlier page has sent a sign-up, and got no reply. */
+  readonly isInterrupted: boolean;
   readonly registration: Registration;
 }
 
 /** Whether the user is linking an account, or may want to. A plain sign-on would create a second one. */
 const mayLink = (): boolean => ssoPurposeName('link') !== null || mayHaveAccount();
 
-function firstMode({ lastAccountName }: Tab, { isReset, isInvited, registration }: Start): Mode {
+function firstMode(
+  { lastAccountName }: Tab,
+  { isReset, isInvited, isInterrupted, registration }: Start,
+): Mode {
   if (!isReset && mayLink()) return 'link';
   if (isSsoRequiredOfAll()) return 'sign-in';
   if (isReset) return 'reset-password';
+  if (isInterrupted) return 'sign-in';
   if (isInvited) return 'create';
 
   // Someone who has never signed in here probably needs an account, if anybody may create one.
@@ -277,8 +297,3 @@ function automaticSignIn(tab: Tab, { isReset, isInvited }: Start): SignInState['
 
 const asRegistration = (setting: string | null): Registration =>
   setting === 'invited' || setting === 'closed' ? setting : 'open';
-
-/** Removes a used invitation from the page's address. */
-function forgetInvitation(): void {
-  if (readInvitationLink(location.hash) !== null) history.replaceState(null, '', location.pathname);
-}

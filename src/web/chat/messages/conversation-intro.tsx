@@ -11,8 +11,9 @@ import { isRoom, keyOf, linesOf, type Conversation } from '../model/conversation
 import { hasMemberRights } from '../model/guests.ts';
 import { isMemberOf, maySetTopic } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
+import { isAdministrator } from '../model/roles.ts';
 import type { ChatProps } from '../session/chat-session.ts';
-import { isLoopback } from '../session/page-parameters.ts';
+import { isLoopback, isSsoRequiredOfAll, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
 import type { DetailsTab } from './conversation-header.tsx';
 
 const WAVE = '👋';
@@ -74,8 +75,7 @@ const isNotes = ({ name }: Conversation, { account }: ChatState): boolean =>
  */
 function introText(conversation: Conversation, state: ChatState): ComponentChildren {
   const isAlone = hasMemberRights(state) && state.people.size < 2 && state.online.size < 2;
-  if (isAlone && isLoopback()) return say('firstUserHint');
-  if (isAlone) return sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
+  if (isAlone) return invitationHint(state);
 
   const { name, excerpt } = conversation;
   if (isNotes(conversation, state)) return say('Keep drafts, links and files here.');
@@ -89,6 +89,24 @@ function introText(conversation: Conversation, state: ChatState): ComponentChild
   // the change reveals this. An excerpt (a range of older history) may lack that event.
   const mayHaveHidden = excerpt !== null || linesOf(conversation).some(opensHistory);
   return mayHaveHidden ? say('Earlier messages may be hidden from you.') : say('historyBegins');
+}
+
+/** Names a way to get a second user that the server's settings allow. */
+function invitationHint(state: ChatState): ComponentChildren {
+  const registration = isSsoRequiredOfAll() ? 'closed' : pageSetting('registration');
+  if (registration === 'open' && isLoopback()) return say('firstUserHint');
+
+  // Single sign-on creates accounts without an invitation.
+  if (registration === 'open' || ssoProviderName() !== null)
+    return sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
+  if (registration === 'closed')
+    return sayWith('aloneAskOperator', { command: <code>conclave users create</code> });
+
+  const button = <b>{say('inviteColleague')}</b>;
+  if (isAdministrator(state)) return sayWith('aloneInvite', { button, place: say('administration') });
+  if (pageSetting('invitations') === 'users')
+    return sayWith('aloneInvite', { button, place: say('allPeople') });
+  return sayWith('aloneAskOperator', { command: <code>conclave invitations create</code> });
 }
 
 /** Whether a line records a change of settings, after which newcomers can read only the later messages. */

@@ -1,9 +1,9 @@
 /*
- * Reads the parameters that the page was opened with: the server's settings, and a login ticket (a signed,
- * expiring token) in the URL's hash.
+ * Reads the parameters that the page was opened with: the server's settings, and an invitation or a login
+ * ticket (a signed, expiring token) in the URL's hash.
  */
 
-import { readInvitationLink } from '../../../chat/text/invitation-link.ts';
+import { readInvitationLink, type InvitationLink } from '../../../chat/text/invitation-link.ts';
 import { fetchFromAnyNode } from '../../shared/connections/site-nodes.ts';
 import { browserStorage } from './device-storage.ts';
 import { Store } from './store.ts';
@@ -69,6 +69,9 @@ const isSecret = (hash: string): boolean => RESET_LINK.test(hash) || SSO_TICKET.
 /** The password reset link that opened the page; null if there is none, or it was used or dismissed. */
 export const resetLink = new Store<ResetLink | null>(null);
 
+/** The invitation that was opened last; null if there is none, or it was used or dismissed. */
+export const invitationLink = new Store<InvitationLink | null>(null);
+
 /** The single sign-on ticket from the URL; null if there was none, or it has been taken. */
 let ssoTicket: string | null = null;
 
@@ -78,6 +81,7 @@ if ('document' in globalThis) {
   const [, name, ticket] = RESET_LINK.exec(hash) ?? [];
   if (name !== undefined && ticket !== undefined) resetLink.change(() => ({ name, ticket }));
   ssoTicket = SSO_TICKET.exec(hash)?.[1] || null;
+  noteInvitation();
 
   // Removes the secret from the address bar and the history.
   const link = SSO_TICKET.test(hash) ? takeSavedLink() : '';
@@ -86,7 +90,19 @@ if ('document' in globalThis) {
   // An installed page that is already open gets only a hash change, and is not reloaded.
   addEventListener('hashchange', () => {
     if (isSecret(location.hash)) location.reload();
+    else noteInvitation();
   });
+}
+
+function noteInvitation(): void {
+  const link = readInvitationLink(location.hash);
+  if (link !== null) invitationLink.change(() => link);
+}
+
+/** Forgets the invitation, and removes it from the page's address. */
+export function forgetInvitation(): void {
+  invitationLink.change(() => null);
+  if (readInvitationLink(location.hash) !== null) history.replaceState(null, '', location.pathname);
 }
 
 /** Saves the open link until the browser returns from single sign-on. An invitation's code is not saved. */

@@ -35,7 +35,7 @@ describe("a guest's invitation", () => {
   it('is emailed if its note is an address', async () => {
     expect(chat.ann.must(`admin|invite-guest|${CODE}|#acme|new@example.com`).reply).toContain('by email');
     await new Promise((resolve) => setImmediate(resolve));
-    expect(JSON.stringify(chat.base.emails.at(-1))).toContain(CODE);
+    expect(JSON.stringify(chat.base.emails.at(-1))).toContain(`#invitation=${CODE}&guest=acme&by=ann&`);
   });
 
   it('needs an administrator who moderates the room, and reveals no private room to another', () => {

@@ -115,6 +115,13 @@ describe('warnings', () => {
     expect(guestWarning(ann, '#plans', ['gina'])).toBe('');
   });
 
+  it('say that an added guest will meet the other guests of the room', () => {
+    const warning = (guests: number): string =>
+      guestWarning(withRooms(ann, [{ ...PLANS, rank: 'operator', guests }]), '#plans', ['gina']);
+    expect(warning(1)).toMatch(/They will meet the room’s other guests\.$/);
+    expect(warning(0)).not.toContain('meet');
+  });
+
   it('say before leaving that a guest cannot rejoin, and that guests inherit no room', () => {
     expect(leaveWarning(gina.rooms.get('#acme'), gina, 0)).toContain('only if one of its moderators');
     expect(leaveWarning(ACME, ann, 0)).toContain('the room will have no owner');

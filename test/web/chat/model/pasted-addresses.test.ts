@@ -13,8 +13,18 @@ it.each([
 });
 
 it("an invitation's link carries any address, and only an account name as its sender", () => {
-  const link = { code: 'w3nd-8kfa', mail: "o'neil+a&b=#%@x.org", by: 'mia.muller' };
+  const link = { code: 'w3nd-8kfa', mail: "o'neil+a&b=#%@x.org", by: 'mia.muller', guestRoom: '#acme' };
   expect(readInvitationLink(new URL(invitationUrl('https://x.org', link)).hash)).toEqual(link);
-  expect(readInvitationLink('#invitation=abc&by=Call+555')).toEqual({ code: 'abc', mail: '', by: '' });
+  expect(readInvitationLink('#invitation=abc&by=Call+555')).toEqual({
+    code: 'abc',
+    mail: '',
+    by: '',
+    guestRoom: '',
+  });
   expect(readInvitationLink('#general')).toBeNull();
 });
+
+it.each(['Call+555', '<b>a</b>', 'https://x.org', 'a%0Ab', 'a%E2%80%AEb', 'a/7', 'a'.repeat(33)])(
+  "an invitation's link cannot name %s as a guest's room",
+  (room) => expect(readInvitationLink(`#invitation=abc&guest=${room}`)?.guestRoom).toBe(''),
+);
