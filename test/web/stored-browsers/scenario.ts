@@ -109,7 +109,8 @@ async function choosePreferences(ann: Person): Promise<void> {
   const { page } = ann;
   await ann.openSettings('You');
   await page.getByLabel('Theme').selectOption('dark');
-  await Promise.all([page.waitForEvent('load'), page.getByLabel('Language').selectOption('en')]);
+  await page.getByLabel('Language').selectOption('en');
+  await page.reload();
   await button(page, 'People').click();
 }
 

@@ -67,8 +67,12 @@ const isTag = (text: string): boolean => {
 const browserTags = (globalThis.navigator?.languages ?? []).filter(isTag);
 /** The region of the browser's first language, such as `-AT`; empty if it has none. */
 const regionSuffix = /-[A-Z]{2}\b/.exec(browserTags[0] ?? '')?.[0] ?? '';
-export const language =
+const wantedLanguage = (): LanguageCode =>
   chosenLanguage() ?? browserTags.map(languageOfTag).find((code) => code !== null) ?? 'en';
+export const language = wantedLanguage();
+
+/** Whether the next page load has another language than this one. */
+export const isOtherLanguageChosen = (): boolean => wantedLanguage() !== language;
 
 /** The locale for dates and numbers. It combines the page's language with the user's region. */
 export const locale = browserTags.find((tag) => languageOfTag(tag) === language) ?? language + regionSuffix;

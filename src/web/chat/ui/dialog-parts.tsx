@@ -226,6 +226,8 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
 /** The unsent text of dialog fields, by field key. */
 const draftTexts = new Map<string, string>();
 
+export const hasDraftText = (name: string): boolean => draftTexts.has(name);
+
 /**
  * Text state that survives closing and reopening its dialog.
  * @param name a key that is unique among all fields.
