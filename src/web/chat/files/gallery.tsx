@@ -1,7 +1,7 @@
 /* The full-size view of the pictures in a conversation. */
 
 import type { ComponentChildren, JSX } from 'preact';
-import { useCallback, useContext, useState } from 'preact/hooks';
+import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -28,6 +28,10 @@ export function Gallery({ lines, children }: GalleryProps): JSX.Element {
     const { caption, files } = parseAllFiles(text);
     return files.map((file) => ({ ...file, caption, message: id })).filter(isPicture);
   });
+
+  // A picture leaves the screen when its message is deleted. One that was never among the lines stays.
+  const isListed = pictures.some(({ id, message }) => id === shown?.id && message === shown.message);
+  useEffect(() => (isListed ? () => setShown(null) : undefined), [isListed]);
 
   return (
     <GalleryContext.Provider value={open}>

@@ -14,7 +14,7 @@ import { GuestNotice } from '../composer/guest-notice.tsx';
 import { say } from '../i18n/say.ts';
 import { RefusedMessages, type Refusals } from '../messages/unsent-messages.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { conversationAddress, keyOf, lineAddress } from '../model/conversation.ts';
+import { conversationAddress, keyOf, lineAddress, linesOf } from '../model/conversation.ts';
 import { hasMemberRights } from '../model/guests.ts';
 import { conversationName, resolverFor, shownName } from '../model/names.ts';
 import { typedName } from '../model/room-name.ts';
@@ -209,6 +209,11 @@ function explanationFor(name: string, state: ChatState, isListLoaded: boolean): 
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   if (room?.rank === 'banned') return say('bannedFrom', { room: title });
+
+  const remover = isJoinable(room) ? undefined : removerFrom(name, state);
+  if (remover !== undefined)
+    return say('removedYou', { name: shownName(state.people, remover), room: title });
+
   if (room === undefined || !isJoinable(room))
     return isListLoaded ? (
       say('noSuchRoom', { room: title })
@@ -219,4 +224,18 @@ function explanationFor(name: string, state: ChatState, isListLoaded: boolean): 
   if (room.role !== 'invited') return say('notInYet', { room: title });
   if (room.invitedBy === undefined) return say('invitedTo', { room: title });
   return say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title });
+}
+
+/**
+ * Who has removed the user from the room, unless they were brought back since. Both events are lines of a
+ * direct conversation, which has the name of the other person, and which the sidebar may not list.
+ */
+function removerFrom(room: string, { conversations }: ChatState): string | undefined {
+  const events = [...conversations.values()]
+    .flatMap((conversation) => linesOf(conversation))
+    .filter(({ kind, text }) => (kind === 'removal' || kind === 'invitation') && keyOf(text) === keyOf(room))
+    .filter(({ conversation, from }) => conversation === from);
+
+  const last = events.toSorted((a, b) => a.id - b.id).at(-1);
+  return last?.kind === 'removal' ? last.from : undefined;
 }
