@@ -36,10 +36,25 @@ interface ClockError {
   readonly aheadMs: number;
 }
 
+/** What a node knows about a peer's clock. */
+interface PeerClock {
+  /** The latest readings. A reading is the peer's wall clock minus this process's monotonic clock. */
+  readonly readings: readonly number[];
+  /** When the burst of the last reading began, by the monotonic clock. */
+  readonly burstAtMs: number;
+  /** The offset of this node's own wall clock when the last reading arrived. */
+  readonly ownOffsetMs: number;
+}
+
 /**
  * The number of readings kept per peer. Each is late by its transit time, so the least delayed one is used.
  */
 const MAX_READINGS = 8;
+/**
+ * Readings that arrive within this time count as one. A peer sends them further apart, so they have waited
+ * together during a stall, and must not displace all the timely ones.
+ */
+const BURST_MS = 500;
 /**
  * A clock counts as wrong above this offset. Synchronized clocks differ by much less, but a slow machine
  * receives readings late.
@@ -65,8 +80,7 @@ export class CommonClock {
   readonly #chat: ChatTimes;
   /** Empty until this node knows its cluster. */
   #members: readonly string[] = [];
-  /** Each peer's latest readings. A reading is the peer's wall clock minus this process's monotonic clock. */
-  readonly #readings = new Map<NodeId, readonly number[]>();
+  readonly #peers = new Map<NodeId, PeerClock>();
   /** The last result of `nowMs`. */
   #latestMs = 0;
   /** The cached offset of the median from the monotonic clock, and when it was computed. */
@@ -92,12 +106,20 @@ export class CommonClock {
 
   /**
    * Records a reading of a peer's clock, as an offset from the monotonic clock. Peers send one when they
-   * connect (`greeting`), and with their acknowledgements (`receipt`). A greeting replaces earlier readings,
-   * because the clock may have been set since.
+   * accept a connection (`greeting`), and with their acknowledgements (`receipt`). A greeting replaces
+   * earlier readings, because the clock may have been set since.
    */
   recordReading(node: NodeId, wallMs: number, source: 'greeting' | 'receipt'): void {
-    const earlierReadings = source === 'greeting' ? [] : (this.#readings.get(node) ?? []);
-    this.#readings.set(node, [...earlierReadings, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
+    const nowMs = this.#own.monotonicMs();
+    const reading = wallMs - nowMs;
+    const known = source === 'greeting' ? undefined : this.#peers.get(node);
+
+    const isInBurst = known !== undefined && nowMs - known.burstAtMs < BURST_MS;
+    const readings = isInBurst
+      ? [...known.readings.slice(0, -1), Math.max(reading, ...known.readings.slice(-1))]
+      : [...(known?.readings ?? []), reading].slice(-MAX_READINGS);
+    const burstAtMs = isInBurst ? known.burstAtMs : nowMs;
+    this.#peers.set(node, { readings, burstAtMs, ownOffsetMs: this.#ownOffset() });
 
     // Invalidate the cache.
     this.#cachedMedian.atMs = -Infinity;
@@ -142,8 +164,19 @@ export class CommonClock {
 
   /** The wrong clocks. If only two are known and they differ, either may be the wrong one. */
   get errors(): readonly ClockError[] {
+    // The monotonic clock stands still while the machine sleeps, so all earlier readings then seem behind.
+    // That looks like a jump of the own clock, and only newer readings show the difference.
+    const ownOffsetMs = this.#ownOffset();
+    const offsets = [...this.#offsets()];
+    const current = offsets.filter(([node]) => {
+      const jumpMs = ownOffsetMs - (this.#peers.get(node)?.ownOffsetMs ?? ownOffsetMs);
+      return jumpMs <= MAX_OFFSET_MS;
+    });
+    const isMedianCurrent = 2 * current.length > offsets.length;
+    if (!isMedianCurrent) return [];
+
     const common = this.#offset();
-    return [...this.#offsets()]
+    return current
       .map(([node, offsetMs]) => ({ node, aheadMs: Math.round(offsetMs - common) }))
       .filter(({ aheadMs }) => Math.abs(aheadMs) > MAX_OFFSET_MS);
   }
@@ -174,10 +207,14 @@ export class CommonClock {
 
   /** Returns each known clock's offset. A peer's largest reading is its least delayed one. */
   #offsets(): ReadonlyMap<NodeId, number> {
-    const others = [...this.#readings]
+    const others = [...this.#peers]
       .filter(([node]) => this.#members.length === 0 || this.#members.includes(node))
-      .map(([node, readings]) => [node, Math.max(...readings)] as const);
-    return new Map([[this.#self, this.#own.wallMs() - this.#own.monotonicMs()], ...others]);
+      .map(([node, { readings }]) => [node, Math.max(...readings)] as const);
+    return new Map([[this.#self, this.#ownOffset()], ...others]);
+  }
+
+  #ownOffset(): number {
+    return this.#own.wallMs() - this.#own.monotonicMs();
   }
 }
 

@@ -113,8 +113,41 @@ describe('CommonClock', () => {
     expect(clock.errors).toEqual([]);
 
     // The clock keeps the last 8 readings of a node, so these replace the correct one.
-    for (let readings = 0; readings < 8; readings += 1) clock.recordReading(n2, NOON - 9_000, 'receipt');
+    for (let readings = 0; readings < 8; readings += 1) {
+      passedMs += 750;
+      clock.recordReading(n2, NOON + passedMs - 9_000, 'receipt');
+    }
     expect(clock.errors).toEqual([{ node: n2, aheadMs: -9_000 }]);
+  });
+
+  it('keeps the time and reports no clock when the receipts of a long stall arrive at once', () => {
+    for (const peer of [n2, n3]) clock.recordReading(peer, NOON, 'greeting');
+
+    // The peers have sent a receipt every ten seconds, the last one nine seconds ago.
+    passedMs = 309_000;
+    for (let sentMs = 10_000; sentMs < passedMs; sentMs += 10_000)
+      for (const peer of [n2, n3]) clock.recordReading(peer, NOON + sentMs, 'receipt');
+    expect([clock.exactMs(), clock.errors]).toEqual([NOON + passedMs, []]);
+  });
+
+  it('reports no clock after its machine has slept, which stops only the monotonic clock', () => {
+    for (const peer of [n2, n3]) clock.recordReading(peer, NOON, 'greeting');
+    aheadMs = DAY_MS;
+    passedMs = 1_000;
+    expect(clock.errors).toEqual([]);
+
+    for (const peer of [n2, n3]) {
+      clock.recordReading(peer, NOON + DAY_MS + passedMs, 'receipt');
+      expect(clock.errors).toEqual([]);
+    }
+  });
+
+  it.each([DAY_MS, -DAY_MS])('reports a jump of the local clock by %d ms at the next reading', (jumpMs) => {
+    for (const peer of [n2, n3]) clock.recordReading(peer, NOON, 'greeting');
+    aheadMs = jumpMs;
+    passedMs = 1_000;
+    clock.recordReading(n2, NOON + passedMs, 'receipt');
+    expect(clock.errors).toEqual([{ node: n1, aheadMs: jumpMs }]);
   });
 });
 

@@ -444,8 +444,6 @@ class IncomingConnection {
     }
 
     this.#handleGreeting(opening.greeting);
-    if (this.#state.kind === 'peer' && opening.clockMs !== undefined)
-      this.#options.clocks?.onPeerClock(this.#state.id, opening.clockMs, 'greeting');
     return rest;
   }
 

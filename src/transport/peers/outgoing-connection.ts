@@ -77,6 +77,7 @@ export class OutgoingConnection {
   #otherCredentials: readonly Credentials[];
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
   #state: 'opening' | 'open' | 'over' = 'opening';
+  #greetedAtMs = 0;
   /** Ends the connection if opening takes too long, or later if sent frames get no receipt in time. */
   #deadline: NodeJS.Timeout | undefined;
   /** A second connection, on which heartbeats overtake a backlog. Null if the peer does not support it. */
@@ -237,8 +238,8 @@ export class OutgoingConnection {
   #greet(): void {
     if (this.#state !== 'opening') return;
     const greeting = this.#options.listener.greetingFor(this.#peer);
-    const clockMs = this.#options.clocks?.ownMs();
-    this.#socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting, clockMs })]));
+    this.#greetedAtMs = performance.now();
+    this.#socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting })]));
     this.#setDeadline(this.#timeouts.openingMs, 'sent no greeting');
   }
 
@@ -309,7 +310,9 @@ export class OutgoingConnection {
         token,
       });
 
-    if (clockMs !== undefined) clocks?.onPeerClock(this.#peer, clockMs, 'greeting');
+    // If this process was stalled, the peer's clock has aged in the socket. The next receipt has a newer one.
+    const isTimely = performance.now() - this.#greetedAtMs <= this.#timeouts.openingMs;
+    if (clockMs !== undefined && isTimely) clocks?.onPeerClock(this.#peer, clockMs, 'greeting');
     this.#events.opened(greeting);
   }
 

@@ -140,7 +140,10 @@ type Opening =
   | {
       readonly kind: 'greeting';
       readonly greeting: Greeting;
-      /** The sender's clock; undefined if it does not send it. */
+      /**
+       * The sender's clock. It counts only in the answer to a greeting, because only the dialling node can
+       * tell how long a greeting was under way.
+       */
       readonly clockMs?: number | undefined;
       /** Only in the accepting node's greeting. It accepts a heartbeat connection with this token. */
       readonly heartbeatToken?: string | undefined;

@@ -213,7 +213,7 @@ describe('PeerLinks after a lost connection', () => {
 });
 
 describe('PeerLinks clock exchange', () => {
-  it("reports the peer's clock from the greeting and from receipts, even on an idle link", async () => {
+  it("reports the peer's clock from its answer to a greeting and from receipts, even on an idle link", async () => {
     const readings: string[] = [];
     const clocksOf = (id: string, wallMs: number) => ({
       ownMs: () => wallMs,
@@ -224,7 +224,9 @@ describe('PeerLinks clock exchange', () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
     const address = await n2.open({ n1: CLOSED_PORT }, { clocks: clocksOf('n2', 2_000), timeouts });
     await n1.open({ n2: address }, { clocks: clocksOf('n1', 1_000), timeouts });
-    const expected = ['n1: n2 2000 greeting', 'n1: n2 2000 receipt', 'n2: n1 1000 greeting'];
-    await until('both nodes have read the clocks', () => expected.every((line) => readings.includes(line)));
+    await until('a receipt has arrived', () => readings.includes('n1: n2 2000 receipt'));
+
+    // n2 cannot tell how long the greeting of n1 has waited for it.
+    expect([...new Set(readings)]).toEqual(['n1: n2 2000 greeting', 'n1: n2 2000 receipt']);
   });
 });

@@ -92,6 +92,26 @@ describe.each([
   });
 });
 
+describe('an outgoing connection', { timeout: 120_000 }, () => {
+  it("ignores the clock in a peer's greeting that it reads only after a stall", async () => {
+    const [n1, n2] = [endpoint('n1'), endpoint('n2')];
+    const sources: string[] = [];
+    const onPeerClock = (_peer: string, _ms: number, source: string) => sources.push(source);
+    // Time passes after n2 has read its clock. As in a stalled process, no timer ends the connection.
+    const ownMs = (): number => {
+      vi.spyOn(performance, 'now').mockReturnValue(60_000);
+      return 1_000;
+    };
+
+    const at = await n2.open({}, { clocks: { ownMs, onPeerClock: () => undefined } });
+    await n1.open({ n2: at }, { clocks: { ownMs: () => 1_000, onPeerClock } });
+    await n1.untilCall('connected n2 ab');
+    n1.send('n2', 'gets a receipt');
+    await until('the receipt has arrived', () => sources.includes('receipt'));
+    expect(sources).not.toContain('greeting');
+  });
+});
+
 describe('an incoming connection', { timeout: 120_000 }, () => {
   it('gets receipts while a long frame is still arriving', async () => {
     const { socket } = new RawClient(await endpoint('n1').open({}));
