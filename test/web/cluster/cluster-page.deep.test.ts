@@ -3,7 +3,7 @@
  * `conclave up` runs.
  */
 
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { Command } from '../../support/command.ts';
@@ -51,6 +51,15 @@ const press = (label: string, node: string): Promise<void> =>
 const untilBadge = (node: string, label: string): Promise<void> =>
   page.getByRole('article', { name: node }).getByText(label, { exact: true }).waitFor();
 
+const latestFailover = (): Locator => page.getByRole('region', { name: 'Failovers' }).getByRole('article');
+
+/** Waits for the card of this change of leader, and returns its title without the term. */
+const titleOfFailover = (oldLeader: string, newLeader: string): Promise<string> =>
+  until(`the card shows the change from ${oldLeader} to ${newLeader}`, async () => {
+    const title = (await latestFailover().locator('strong').textContent()) ?? '';
+    return new RegExp(`^${oldLeader} .*${newLeader}`).exec(title)?.[0];
+  });
+
 /**
  * Waits until all nodes and the page agree on the leader. On a busy machine, leadership may change at any
  * time.
@@ -91,7 +100,7 @@ describe('cluster page in Chromium', () => {
     expect((await cluster.status(newLeader))?.role).toBe('leader');
     await untilBadge(oldLeader, 'down');
 
-    const card = page.getByRole('region', { name: 'Failovers' }).getByRole('article');
+    const card = latestFailover();
     await card.getByText(`${oldLeader} died, ${newLeader} leads`).waitFor();
     await card.getByText(`${newLeader} has the votes of a majority`).waitFor();
     await card.getByText('clients get responses again').waitFor();
@@ -117,10 +126,14 @@ describe('cluster page in Chromium', () => {
     const oldLeader = await settledLeader();
     await press('Pause', oldLeader);
     await untilBadge(oldLeader, 'paused');
-    await untilLeader(page, oldLeader);
+    const newLeader = await untilLeader(page, oldLeader);
+    const title = `${oldLeader} stopped responding, ${newLeader}`;
+    expect(await titleOfFailover(oldLeader, newLeader)).toBe(title);
     expect(await cluster.status(oldLeader)).toBeUndefined();
+
     await press('Resume', oldLeader);
     await untilBadge(oldLeader, 'follower');
+    expect(await titleOfFailover(oldLeader, newLeader)).toBe(title);
   });
 
   it('cuts off the leader, which steps down and replies to its clients only once reconnected', async () => {
@@ -134,6 +147,8 @@ describe('cluster page in Chromium', () => {
       async () => (await cluster.status(oldLeader))?.leader === null,
     );
     expect((await cluster.status(newLeader))?.leader).toBe(newLeader);
+    const title = `${oldLeader} stopped responding, ${newLeader}`;
+    expect(await titleOfFailover(oldLeader, newLeader)).toBe(title);
 
     // The cut-off node's client gets no reply.
     let answer: string | undefined;
@@ -147,6 +162,7 @@ describe('cluster page in Chromium', () => {
     await press('Reconnect', oldLeader);
     await replied;
     await untilBadge(oldLeader, 'follower');
+    expect(await titleOfFailover(oldLeader, newLeader)).toBe(title);
   });
 
   it('keeps working and shows the new leader when the node that served it dies', async () => {

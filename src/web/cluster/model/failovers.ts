@@ -51,6 +51,11 @@ export interface Failover {
  * that is further apart than this is taken to belong to another disturbance.
  */
 const MAX_CONTACT_SPREAD_MS = 3_000;
+/**
+ * A dead leader's connections break before the other nodes miss it, or at about that time. Those of a silent
+ * one time out later, which a slow election may outlast.
+ */
+const MAX_BREAK_DELAY_MS = 500;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
 
@@ -121,11 +126,12 @@ function buildFailover(
 
   const lastHeardMs = Math.min(startMs, leaderLostMs);
   const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
+  const hasDied = disconnection !== undefined && disconnection.atMs <= leaderLostMs + MAX_BREAK_DELAY_MS;
   return {
     ...outcome,
     lastHeardMs,
     startsWith,
-    cause: causeOf(recentEvents, term, disconnection),
+    cause: causeOf(recentEvents, term, hasDied ? disconnection : undefined),
     events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
   };
 }
@@ -159,6 +165,9 @@ function startOf(
   return { startsWith: 'first-doubt', startMs: leaderLostMs };
 }
 
+/** A timeout is reported so by a leader's follower, by a node without a leader, and by the leader itself. */
+const TIMEOUT_REASONS: readonly string[] = ['leader-lost', 'election-timeout', 'quorum-lost'];
+
 /** Finds out from the events before the election of `term` why it was held. */
 function causeOf(
   events: readonly ClusterEvent[],
@@ -170,9 +179,7 @@ function causeOf(
 
   if (changes.some((change) => change.term === term && isHandover(change.reason))) return 'planned';
   if (disconnection !== undefined) return 'died';
-  return changes.some(({ reason }) => reason === 'election-timeout' || reason === 'quorum-lost')
-    ? 'silent'
-    : 'unknown';
+  return changes.some(({ reason }) => TIMEOUT_REASONS.includes(reason)) ? 'silent' : 'unknown';
 }
 
 /** When the other nodes lost a leader, or else when it stepped down; undefined if neither was seen. */

@@ -53,6 +53,21 @@ it("a failover starts at the broken connection if the leader's last message is u
   expect(stepsOf(failover!)[0]?.text).toBe('the connections to n1, the leader of term 4, break');
 });
 
+it('a leader whose connections stay open has stopped responding', () => {
+  const [failover] = failoversIn(events.filter(({ what }) => what.kind !== 'peer'));
+  expect(failover?.cause).toBe('silent');
+});
+
+it('a leader whose connections time out during a slow election has not died', () => {
+  const lostAtMs = events.find(({ what }) => what.kind === 'role' && what.reason === 'leader-lost')!.atMs;
+  const slow = events.map((event) => {
+    if (event.what.kind === 'peer' && event.what.what === 'disconnected')
+      return { ...event, atMs: lostAtMs + 1_500 };
+    return 'term' in event.what && event.what.term === 5 ? { ...event, atMs: event.atMs + 2_000 } : event;
+  });
+  expect(failoversIn(slow)).toMatchObject([{ cause: 'silent' }]);
+});
+
 it("an outage counts from the leader's death, even if the next leader started much later", () => {
   const OUTAGE_MS = 15_000;
 
