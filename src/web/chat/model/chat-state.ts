@@ -19,7 +19,7 @@ import type { Account } from '../../../client/requests.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { UserGroup } from '../../../client/user-groups.ts';
-import { newActivity, withMentionCounts, type Activity } from './activity.ts';
+import { withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
   currentName,
@@ -35,9 +35,10 @@ import {
   type Conversation,
 } from './conversation.ts';
 import { isGuestUser } from './guests.ts';
-import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
+import { applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
 import { IN_LATER, isNewMessage, type Outgoing, type Refused } from './outgoing.ts';
+import { unreadCounts } from './unread.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
 type KnownRoom = Room & { readonly formerName?: string | undefined };
@@ -382,12 +383,11 @@ export interface UnreadTotals {
 }
 
 export function unreadTotals(state: ChatState): UnreadTotals {
-  // A conversation is muted if its notification level is `none`.
-  const unmuted = [...state.conversations.values()].filter(({ notify }) => notify !== 'none');
-  const alerts = unmuted.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
-  // The rooms' unread counts do not include thread-only replies.
-  const comments = newActivity(state).filter(({ isComment }) => isComment).length;
-  return { alerts: alerts + comments, others: unmuted.reduce((sum, { unread }) => sum + unread, 0) - alerts };
+  const counts = Array.from(state.conversations.values(), (it) => unreadCounts(state, it));
+  return {
+    alerts: counts.reduce((sum, { alerts }) => sum + alerts, 0),
+    others: counts.reduce((sum, { others }) => sum + others, 0),
+  };
 }
 
 /** Whether a text goes to this conversation, which may have been renamed since it was written. */

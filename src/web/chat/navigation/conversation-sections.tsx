@@ -17,6 +17,7 @@ import {
 } from '../model/conversation.ts';
 import { hasMemberRights, isGuestWithoutRooms } from '../model/guests.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
+import { unreadCounts } from '../model/unread.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { namesIn, placeOf, type UnsentPlaces } from '../session/unsent.ts';
 import { IconButton } from '../ui/elements.tsx';
@@ -25,7 +26,7 @@ import { memo } from '../ui/memo.ts';
 import { Suggestions } from './directory.tsx';
 import { Invitations } from './invitations.tsx';
 import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
-import { byUrgency, isUnread, sectionsOf } from './sidebar-order.ts';
+import { isUnread, sectionsOf, unreadByUrgency } from './sidebar-order.ts';
 import {
   ConversationList,
   useCollapsed,
@@ -66,10 +67,10 @@ function listedWith(
 
 /** Returns the same state until something changes that the rows show. A loaded quote, say, does not. */
 export function useRowsState(state: ChatState): ChatState {
-  const { account, blocked, conversations, isLoaded, online, people, renamed, rooms, rules } = state;
+  const { account, activity, blocked, conversations, isLoaded, online, people, renamed, rooms, rules } = state;
   return useMemo(
     () => state,
-    [account, blocked, conversations, isLoaded, online, people, renamed, rooms, rules],
+    [account, activity, blocked, conversations, isLoaded, online, people, renamed, rooms, rules],
   );
 }
 
@@ -77,7 +78,7 @@ export function useRowsState(state: ChatState): ChatState {
 export const ConversationSections = memo((props: ConversationSectionsProps): JSX.Element => {
   const { state, current, unsent, listedUnsent, open, drafts, hasUnreadSection, onDialog } = props;
   const conversations = listedWith(state, open, namesIn(listedUnsent));
-  const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
+  const unread = hasUnreadSection ? unreadByUrgency(state, conversations) : [];
   const others = hasUnreadSection ? conversations.filter((one) => !isUnread(state, one)) : conversations;
   const { starred, own, rooms, people, archived } = sectionsOf(state, others);
   const [isCollapsed, toggle] = useCollapsed([...own.keys()]);
@@ -108,10 +109,11 @@ export const ConversationSections = memo((props: ConversationSectionsProps): JSX
 
   const renderLink = (arranged: Conversation): JSX.Element => {
     const name = nameOf(arranged);
-    const conversation = current.conversations.get(keyOf(name)) ?? { ...arranged, name, unread: 0 };
+    const conversation = current.conversations.get(keyOf(name)) ?? { ...arranged, name, unread: 0, mentions: 0 };
     const named = current.rooms.has(keyOf(name)) ? current : state;
     const link: RoomLinkProps = {
       conversation,
+      ...unreadCounts(current, conversation),
       shown: conversationName(named, name),
       isOpen: isOpen(conversation),
       hasDraft: !isOpen(conversation) && drafts.hasDraft(name),

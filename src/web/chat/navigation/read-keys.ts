@@ -1,6 +1,7 @@
 /* The keys that mark messages as read: Esc for the open conversation or Activity, and Shift+Esc for all. */
 
-import { unreadTotals, type ChatState } from '../model/chat-state.ts';
+import { unreadEntries } from '../model/activity.ts';
+import type { ChatState } from '../model/chat-state.ts';
 import { ACTIVITY, parseRoute } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, waitForState, type Wait } from '../session/waits.ts';
@@ -10,7 +11,7 @@ import { isImeKey } from '../ui/elements.tsx';
 export const hasAnythingUnread = (state: ChatState): boolean =>
   [...state.conversations.values()].some(({ unread }) => unread > 0) ||
   [...state.rooms.values()].some(({ isUnopened }) => isUnopened) ||
-  unreadTotals(state).alerts > 0;
+  unreadEntries(state).length > 0;
 
 /** Marks all conversations and Activity as read. */
 export function markAllRead(session: ChatSession): void {

@@ -12,9 +12,9 @@ import {
   previewOf,
   type Conversation,
 } from '../model/conversation.ts';
-import { notifiedCount } from '../model/history.ts';
 import { shownName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
+import type { UnreadCounts } from '../model/unread.ts';
 import type { UnsentState } from '../session/unsent.ts';
 import { PausedSign, UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Icon } from '../ui/elements.tsx';
@@ -22,7 +22,8 @@ import { memo } from '../ui/memo.ts';
 import { GuestMark } from '../ui/person-mark.tsx';
 import { UnsentSign } from './unsent-signs.tsx';
 
-export interface RoomLinkProps {
+/** The counts are separate props, so that a row renders again only if one of them changes. */
+export interface RoomLinkProps extends UnreadCounts {
   readonly conversation: Conversation;
   /** The display name. */
   readonly shown: string;
@@ -39,7 +40,7 @@ export function additionText({ rooms, people }: ChatState, name: string): string
   return addedBy === undefined ? say('youWereAdded') : say('addedBy', { name: shownName(people, addedBy) });
 }
 
-interface RowProps extends Pick<RoomLinkProps, 'conversation' | 'shown' | 'isOpen'> {
+interface RowProps extends Pick<RoomLinkProps, 'conversation' | 'shown' | 'isOpen' | 'alerts'> {
   readonly classes: string;
   readonly children: ComponentChildren;
 }
@@ -48,13 +49,14 @@ interface RowProps extends Pick<RoomLinkProps, 'conversation' | 'shown' | 'isOpe
  * A link to a conversation, and the button for its menu. The list handles the button's clicks (row-menu.ts).
  * The button is no tab stop, because the link opens the menu with a key.
  */
-const Row = ({ conversation, shown, isOpen, classes, children }: RowProps): JSX.Element => (
+const Row = ({ conversation, shown, isOpen, alerts, classes, children }: RowProps): JSX.Element => (
   <li data-name={conversation.name}>
     <a
       class={`entry ${classes}`}
       href={`./${conversationAddress(conversation.name)}`}
       aria-current={isOpen ? 'page' : undefined}
-      data-alerts={notifiedCount(conversation)}
+      data-alerts={alerts}
+      data-only-threads={alerts > 0 && conversation.unread === 0 ? '' : undefined}
     >
       {children}
     </a>
@@ -85,10 +87,11 @@ export const RoomLink = memo(
     isOpen,
     hasDraft,
     unsent,
+    ...counts
   }: RoomRowProps): JSX.Element => {
-    const classes = `room ${unreadClass(conversation) || (isUnopened ? 'unread' : '')}`;
+    const classes = `room ${unreadClass(conversation, counts) || (isUnopened ? 'unread' : '')}`;
     return (
-      <Row {...{ conversation, shown, isOpen, classes }}>
+      <Row {...{ conversation, shown, isOpen, classes }} alerts={counts.alerts}>
         <span class="sign" aria-hidden="true">
           {isPrivate ? <Icon name="lock" /> : '#'}
         </span>
@@ -99,7 +102,7 @@ export const RoomLink = memo(
         {isPrivate && <span class="for-readers">, {say('private')}</span>}
         {hasDraft && <DraftSign />}
         <UnsentSign state={unsent} />
-        <UnreadCount conversation={conversation} />
+        <UnreadCount {...counts} />
       </Row>
     );
   },
@@ -128,6 +131,7 @@ export const PersonLink = memo(
     isOpen,
     hasDraft,
     unsent,
+    ...counts
   }: PersonLinkProps): JSX.Element => {
     const { name } = conversation;
     const preview = previewOf(
@@ -139,7 +143,7 @@ export const PersonLink = memo(
     const time = lastMessageTime(conversation);
 
     return (
-      <Row {...{ conversation, shown, isOpen }} classes={`person ${unreadClass(conversation)}`}>
+      <Row {...{ conversation, shown, isOpen }} alerts={counts.alerts} classes={`person ${unreadClass(conversation, counts)}`}>
         <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
         <span class="about">
           <span class="name" title={shown}>
@@ -160,7 +164,7 @@ export const PersonLink = memo(
         <UnsentSign state={unsent} />
         <span class="aside">
           <time dateTime={time}>{shortTime(time)}</time>
-          <UnreadCount conversation={conversation} />
+          <UnreadCount {...counts} />
         </span>
       </Row>
     );
@@ -175,7 +179,7 @@ const DraftSign = (): JSX.Element => (
   </span>
 );
 
-function unreadClass({ unread, notify }: Conversation): string {
+function unreadClass({ notify }: Conversation, { alerts, others }: UnreadCounts): string {
   if (notify === 'none') return 'muted';
-  return unread > 0 ? 'unread' : '';
+  return alerts + others > 0 ? 'unread' : '';
 }

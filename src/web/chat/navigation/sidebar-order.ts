@@ -10,9 +10,9 @@ import {
   unclosedConversations,
   type Conversation,
 } from '../model/conversation.ts';
-import { notifiedCount } from '../model/history.ts';
 import { conversationName } from '../model/names.ts';
 import { colleaguesFirst } from '../model/people-order.ts';
+import { unreadCounts } from '../model/unread.ts';
 
 const BY_NAME = new Intl.Collator(locale);
 
@@ -64,12 +64,18 @@ function byNewestMessage(a: Conversation, b: Conversation): number {
 }
 
 /** Muted messages do not count. A room to which the user was added is unread even without a message. */
-export const isUnread = ({ rooms }: ChatState, { name, unread, notify }: Conversation): boolean =>
-  (unread > 0 && notify !== 'none') || rooms.get(keyOf(name))?.isUnopened === true;
+export function isUnread(state: ChatState, conversation: Conversation): boolean {
+  const { alerts, others } = unreadCounts(state, conversation);
+  return alerts + others > 0 || state.rooms.get(keyOf(conversation.name))?.isUnopened === true;
+}
 
-/** Puts conversations that notify the user first, such as direct messages and rooms with a mention. */
-export const byUrgency = (a: Conversation, b: Conversation): number =>
-  Math.sign(notifiedCount(b)) - Math.sign(notifiedCount(a)) || byNewestMessage(a, b);
+/** The unread conversations. Those that notify the user come first, such as rooms with a mention. */
+export function unreadByUrgency(state: ChatState, conversations: readonly Conversation[]): readonly Conversation[] {
+  const urgencyOf = (it: Conversation): number => Math.sign(unreadCounts(state, it).alerts);
+  return conversations
+    .filter((it) => isUnread(state, it))
+    .sort((a, b) => urgencyOf(b) - urgencyOf(a) || byNewestMessage(a, b));
+}
 
 /** Ctrl+K moves at most this many unread conversations ahead, which leaves room for visited ones. */
 const MAX_UNREAD_OFFERED = 5;
@@ -94,9 +100,6 @@ export function offeredConversations(
 
   // A visited conversation is skipped if it is no longer listed.
   const recent = visited.flatMap((key) => names.get(key) ?? []);
-  const unread = listed
-    .filter((it) => isUnread(state, it))
-    .sort(byUrgency)
-    .slice(0, MAX_UNREAD_OFFERED);
+  const unread = unreadByUrgency(state, listed).slice(0, MAX_UNREAD_OFFERED);
   return [...new Set([...recent.slice(0, 1), ...inOrder(unread), ...recent, ...inOrder(listed)])];
 }

@@ -12,6 +12,7 @@ import { keyOf, isRoom } from '../model/conversation.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
 import { matchPeople } from '../model/people-order.ts';
 import { activePeople } from '../model/roles.ts';
+import { unreadCounts } from '../model/unread.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, type Wait } from '../session/waits.ts';
 import { UnreadCount } from '../ui/badges.tsx';
@@ -182,7 +183,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
                 <PersonMark people={state.people} name={name} />
                 {isRoom(name) && <GuestMark people={state.people} rooms={state.rooms} name={name} />}
               </span>
-              {conversation !== undefined && <UnreadCount conversation={conversation} />}
+              {conversation !== undefined && <UnreadCount {...unreadCounts(state, conversation)} />}
             </li>
           );
         })}
@@ -286,7 +287,8 @@ const UNREAD_ACTIVITY = '.above .entry.unread';
 
 /** Returns the entry of the next unread conversation, or that of Activity if no other one is unread. */
 function nextUnreadEntry(direction: Direction): HTMLElement | null {
-  const next = nextEntry(direction, '.unread');
+  // Opening a room does not read its threads, so such a row would be next forever. Activity leads to them.
+  const next = nextEntry(direction, '.unread:not([data-only-threads])');
   if (next !== undefined && !isOpenEntry(next)) return next;
   return document.querySelector<HTMLElement>(UNREAD_ACTIVITY);
 }

@@ -6,9 +6,8 @@ import { MINUTE_MS } from '../../../base/units.ts';
 import type { Person } from '../../../client/people.ts';
 import { locale, say } from '../i18n/say.ts';
 import type { ChatState, UnreadTotals } from '../model/chat-state.ts';
-import { isRoom, type Conversation } from '../model/conversation.ts';
-import { notifiedCount } from '../model/history.ts';
 import { isSilenced, pauseText } from '../model/schedules.ts';
+import type { UnreadCounts } from '../model/unread.ts';
 import { Icon } from './elements.tsx';
 
 /** The lock icon after the name of a private room. */
@@ -23,15 +22,12 @@ export const Lock = (): JSX.Element => (
  * The number of unread messages. If some notify the user, such as mentions, it counts only those and is
  * a filled badge. In a room, `@` marks mentions and replies to the user.
  */
-export function UnreadCount({ conversation }: { readonly conversation: Conversation }): JSX.Element | null {
-  const alertCount = notifiedCount(conversation);
-  const { unread, notify } = conversation;
-  if (unread === 0 || notify === 'none') return null;
+export function UnreadCount({ alerts, others, mentions }: UnreadCounts): JSX.Element | null {
+  const count = alerts > 0 ? alerts : others;
+  if (count === 0) return null;
 
-  const count = alertCount > 0 ? alertCount : unread;
-  const mentions = isRoom(conversation.name) ? conversation.mentions : 0;
   return (
-    <span class={`count ${alertCount > 0 ? 'alerts' : ''}`}>
+    <span class={`count ${alerts > 0 ? 'alerts' : ''}`}>
       {mentions > 0 && <span aria-hidden="true">@ </span>}
       {count >= 100 ? '99+' : count}
       <span class="for-readers">

@@ -22,6 +22,7 @@ import {
   type ChatState,
 } from '../../../../src/web/chat/model/chat-state.ts';
 import { isForMe } from '../../../../src/web/chat/model/conversation.ts';
+import { unreadComments, unreadCounts } from '../../../../src/web/chat/model/unread.ts';
 import { ActivityLoader } from '../../../../src/web/chat/session/activity-loader.ts';
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
@@ -83,6 +84,19 @@ it('thread replies count as alerts in rooms that notify only of mentions', () =>
   expect(unreadTotals(state).alerts).toBe(0);
   // The entries 30 and 10 count, but not entry 20 in #quiet.
   expect(unreadTotals(withMentionCounts(state)).alerts).toBe(2);
+});
+
+it("a room's counts include its unread comments, and add up to the title's", () => {
+  const lines = [line(30), line(20, '#quiet')].map((it): Entry => ({ ...it, isComment: true }));
+  const commented = { ...state, activity: { ...activity, lines } };
+  const counts = [...commented.conversations.values()].map((room) => unreadCounts(commented, room));
+
+  expect(counts).toEqual([
+    { alerts: 1, others: 5, mentions: 1 },
+    { alerts: 0, others: 0, mentions: 0 },
+  ]);
+  expect(unreadTotals(commented)).toEqual({ alerts: 1, others: 5 });
+  expect(unreadComments(commented, '#quiet')).toBe(1);
 });
 
 it('a muted thread counts only its mentions', () => {
