@@ -245,7 +245,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
     // Both the browser's Back and the page's own link lead to the results.
     await page.goBack();
     await result.tap();
-    await page.getByRole('link', { name: 'All conversations' }).tap();
+    await page.getByRole('link', { name: 'Search results' }).tap();
     await result.waitFor();
     expect(pia.errors).toEqual([]);
   });
@@ -322,7 +322,6 @@ describe('finding and joining conversations (needs Chromium)', () => {
       await result.click();
       await list.waitFor({ state: 'hidden' });
       await page.goBack();
-      await page.getByRole('searchbox').click();
       await list.waitFor();
       expect(await scrollTopOf(list)).toBe(position);
 

@@ -28,8 +28,6 @@ const openEntry =
     await page.locator('[data-conversation]').waitFor({ state: 'attached' });
   };
 const back: Step = (page) => page.goBack();
-const backToResults: Step = (page, device) =>
-  device === 'phone' ? page.goBack() : page.locator('.sidebar .search input').click();
 /** The tabs have scrolled out of view, but still have the focus. */
 const nextTab = key('ArrowRight');
 const focusTab =
@@ -55,7 +53,7 @@ export const LISTS: readonly List[] = [
     steps: [search('customer')],
     shows: '.results .found',
     box: '.results .activity',
-    detour: [openEntry('.results .activity'), backToResults],
+    detour: [openEntry('.results .activity'), back],
     change: [search('the')],
   },
   {

@@ -77,8 +77,9 @@ export function useOpenConversation(route: Route, session: ChatSession): OpenCon
 
     // Closing a thread goes back by one entry, which must have the new name too.
     const entry = threadEntry();
-    history.replaceState(null, '', conversationAddress(to));
-    if (entry.thread !== undefined) history.pushState(entry, '');
+    const hasThread = entry.thread !== undefined;
+    history.replaceState(hasThread ? null : entry, '', conversationAddress(to));
+    if (hasThread) history.pushState(entry, '');
   });
   return { name: open.name, key: open.key };
 }

@@ -13,6 +13,7 @@ import { useStore } from '../session/store.ts';
 import { placeOf, type UnsentPlaces, type UnsentState } from '../session/unsent.ts';
 import { UnreadSign, unreadText } from '../ui/badges.tsx';
 import { Icon } from '../ui/elements.tsx';
+import { historyEntry } from './history-entry.ts';
 
 type SessionProps = Pick<ChatProps, 'session'>;
 
@@ -55,18 +56,27 @@ function unreadOutside(state: ChatState, name: string): UnreadTotals {
   return { alerts: alerts - ownAlerts, others: others - (conversation.unread - ownAlerts) };
 }
 
-/** Leads to the sidebar, which a narrow screen hides. So it has the signs of the other conversations. */
+/**
+ * Leads to the sidebar, which a narrow screen hides. So it has the signs of the other conversations. After a
+ * row of Activity, Later or the search results, it returns to that list.
+ */
 export function BackLink({ session, name = '' }: SessionProps & { readonly name?: string }): JSX.Element {
   const elsewhere = new Map(useStore(session.unsent.shown));
   elsewhere.delete(placeOf(name));
   const [, state] = mostUrgent(elsewhere) ?? [];
   const unread = unreadOutside(useStore(session.state), name);
 
-  const label = [say('allConversations'), state && labelOf(state), unreadText(unread)]
+  const { openedFrom } = historyEntry();
+  const goBack = (event: MouseEvent): void => {
+    event.preventDefault();
+    history.back();
+  };
+
+  const label = [say(openedFrom ?? 'allConversations'), state && labelOf(state), unreadText(unread)]
     .filter(Boolean)
     .join(', ');
   return (
-    <a class="back" href="#" aria-label={label}>
+    <a class="back" href="#" aria-label={label} onClick={openedFrom && goBack}>
       <Icon name="back" />
       <UnsentSign state={state} />
       <UnreadSign {...unread} />

@@ -1,0 +1,104 @@
+/*
+ * Tracks the search field's text, and whether its results are on the screen. The results have their own entry
+ * in the browser's history, so Back leads from a result to them, and from them to the view that they cover.
+ */
+
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { focusedSearchField } from '../ui/elements.tsx';
+import { historyEntry, updateHistoryEntry } from './history-entry.ts';
+
+interface Search {
+  /** The text of the search field. It stays while the user views a result. */
+  readonly query: string;
+  /** Whether the results are on the screen. */
+  readonly isShown: boolean;
+  /** Shows the results for this text. An empty one ends the search. */
+  readonly show: (query: string) => void;
+  /** Call this for a click on a link, before the browser follows it. */
+  readonly onLink: (link: HTMLAnchorElement, click: MouseEvent) => void;
+}
+
+/** @param isAtList tells whether the address names no view, so that there is no result to return from. */
+export function useSearch(account: string, isAtList: () => boolean): Search {
+  const [search, setSearch] = useState(() => {
+    const query = storedQuery(account);
+    return { query, isShown: query !== '' };
+  });
+  /** The address of the view that the results cover. */
+  const covered = useRef(location.hash);
+
+  const followEntry = (): void => {
+    const query = storedQuery(account);
+    covered.current = location.hash;
+    if (query !== '') return setSearch({ query, isShown: true });
+
+    // The field shows the results again when it gets the focus, so it must not keep it.
+    focusedSearchField()?.blur();
+    const keepsQuery = !isAtList();
+    setSearch((before) => ({ query: keepsQuery ? before.query : '', isShown: false }));
+  };
+
+  /** Uncovers the view. A link to its own address makes no new entry. */
+  const uncover = (): void => {
+    if (historyEntry().search) updateHistoryEntry({ search: null });
+    followEntry();
+  };
+
+  useLayoutEffect(() => {
+    // On the way to another address, the results stay until `hashchange`. Otherwise the covered conversation
+    // would appear for a moment, and be marked as read.
+    const onPopState = (): void => {
+      if (storedQuery(account) !== '' || location.hash === covered.current) followEntry();
+    };
+    // The page dispatches the event itself when a shortcut opens a conversation, even the covered one.
+    const onHashChange = ({ isTrusted }: Event): void => (isTrusted ? followEntry() : uncover());
+
+    addEventListener('popstate', onPopState);
+    addEventListener('hashchange', onHashChange);
+    return () => {
+      removeEventListener('popstate', onPopState);
+      removeEventListener('hashchange', onHashChange);
+    };
+  }, [account]);
+
+  const show = (query: string): void => {
+    const isShown = query.trim() !== '';
+    storeSearch(isShown ? { account, query } : null);
+    covered.current = location.hash;
+    setSearch({ query, isShown });
+  };
+
+  const onLink = (link: HTMLAnchorElement, click: MouseEvent): void => {
+    const opensElsewhere = click.ctrlKey || click.metaKey || click.shiftKey || click.altKey || link.target !== '';
+    const isInPage = link.href.split('#')[0] === location.href.split('#')[0];
+    if (opensElsewhere || !isInPage || click.defaultPrevented) return;
+    if (link.hash === location.hash) return search.isShown ? uncover() : undefined;
+
+    // The entry of an ended search only repeats the previous one, so the next view takes its place.
+    const { search: stored, thread } = historyEntry();
+    if (stored !== null || thread !== undefined) return;
+    click.preventDefault();
+    location.replace(link.href);
+  };
+
+  return { ...search, show, onLink };
+}
+
+/** The tab's history outlasts a sign-out, and the next user must not get this one's searches. */
+function storedQuery(account: string): string {
+  const { search } = historyEntry();
+  return search?.account === account ? search.query : '';
+}
+
+/**
+ * A new search adds an entry. Ending it does not go back, because the browser would do so only later, when
+ * the user may have typed on or followed a link.
+ */
+function storeSearch(search: { readonly account: string; readonly query: string } | null): void {
+  const entry = historyEntry();
+  if (search === null && entry.search === undefined) return;
+
+  // Closing a thread goes back by one entry, so a search shares the thread's.
+  if (entry.search !== undefined || entry.thread !== undefined) updateHistoryEntry({ search });
+  else history.pushState({ search }, '');
+}
