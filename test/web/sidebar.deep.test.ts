@@ -81,7 +81,7 @@ describe('the menu of a conversation (needs Chromium)', () => {
     expect(await accessibilityViolations(page)).toEqual([]);
     await item('Mute').click();
     await row('#room12').and(page.locator('.muted')).waitFor();
-    await choose('#room12', 'Unmute');
+    await choose('#room12', 'Unmute (Mentions and replies)');
     await row('#room12').locator('.count:not(.alerts)').waitFor();
 
     await choose('#room12', 'Add to favourites');

@@ -9,6 +9,7 @@ import { language, say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { resolverFor } from '../model/names.ts';
+import { LEVEL_LABELS, unmutedLevels } from '../model/notify-levels.ts';
 import { markedName } from '../model/roles.ts';
 import { expandUserGroups, userGroupNamed } from '../model/user-groups.ts';
 import { addOrInvite, guestWarning } from '../rooms/add-people.ts';
@@ -126,7 +127,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
     const running: Promise<void> = runCommand({ ...props, isPerson, isMounted, isAwaited, setFeedback });
 
     // What the user types after `/join #sales` or `/msg ben` is meant for that conversation.
-    const staysHere = command.kind === 'send' && command.open === undefined;
+    const staysHere = command.kind === 'unmute' || (command.kind === 'send' && command.open === undefined);
     if (staysHere) return;
     awaited.current = running;
     holdKeys(
@@ -199,6 +200,7 @@ async function runEffect(submission: Submission, effect: Effect): Promise<void> 
   else if (effect.kind === 'message') await sendDirectMessage(submission, effect.to, effect.text);
   else if (effect.kind === 'add') void invite(submission, effect.names);
   else if (effect.kind === 'search') search(effect.words);
+  else if (effect.kind === 'unmute') await unmute(submission);
   else if (effect.kind === 'leave') void confirmLeaving(submission);
 }
 
@@ -226,6 +228,24 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
   // A room that is newer than the page's list would open without a composer.
   if (open !== '' && !session.state.value.rooms.has(keyOf(open))) await session.lists.load();
   goTo(submission, open);
+}
+
+/** Sets a muted conversation to its default level. The status line names the level, and offers the other. */
+async function unmute(submission: Submission): Promise<void> {
+  const { conversation, session, setFeedback } = submission;
+  const [usual, unusual] = unmutedLevels(session.state.value, conversation);
+  const isUnusual = session.state.value.conversations.get(keyOf(conversation))?.notify === unusual;
+  const [level, other] = isUnusual ? [unusual, usual] : [usual, unusual];
+
+  setFeedback({ text: say('oneMoment') });
+  const outcome = await session.command(`notify|${conversation}|${level}`);
+  if (outcome.kind === 'refused') return fail(submission, outcome.why);
+
+  const chooseOther = (): void => void sendCommands(submission, [`notify|${conversation}|${other}`]);
+  setFeedback({
+    text: `${say('notifyMeOf')} – ${say(LEVEL_LABELS[level])}`,
+    button: { label: say(LEVEL_LABELS[other]), onClick: chooseOther },
+  });
 }
 
 /** Adds people at once. For a user group or a guest, it first shows a notice with a button to confirm. */

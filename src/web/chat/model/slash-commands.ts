@@ -28,7 +28,7 @@ export type Effect =
   | { readonly kind: 'add'; readonly names: readonly string[] }
   | { readonly kind: 'search'; readonly words: string }
   | { readonly kind: 'remind'; readonly note: string }
-  | { readonly kind: 'leave' | 'help' };
+  | { readonly kind: 'leave' | 'unmute' | 'help' };
 
 interface SlashCommand {
   /** The command's name, followed by its aliases. */
@@ -101,12 +101,6 @@ const parseRemove = forPeople(
   (names, room) => send(...names.map((name) => `remove|${room}|${name}`)),
 );
 
-/** Restores the default level. In a group conversation, as in a direct one, every message notifies. */
-const parseUnmute: SlashCommand['read'] = (rest, conversation, _, { rooms }) => {
-  const isNamedRoom = isRoom(conversation) && (rooms.get(keyOf(conversation))?.talk ?? null) === null;
-  return withoutArguments(rest, send(`notify|${conversation}|${isNamedRoom ? 'mentions' : 'all'}`));
-};
-
 function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
   const typed = isRoom(rest) ? rest : `#${rest}`;
   const candidates = resolve(typed);
@@ -149,7 +143,7 @@ export const SLASH_COMMANDS = [
   { names: ['remove', 'kick'], help: 'slashRemove', isForMembers: true, needsRoom: true, nameWords: MAX_NAMES, read: parseRemove },
   { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${escapeText(inOneLine(rest))}`)) },
   { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|none`)) },
-  { names: ['unmute'], help: 'slashUnmute', read: parseUnmute },
+  { names: ['unmute'], help: 'slashUnmute', read: (rest) => withoutArguments(rest, { kind: 'unmute' }) },
   { names: ['status'], help: 'slashStatus', read: (rest) => send(`profile|status|${inOneLine(rest)}`) },
   { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send('profile|away|')) },
   { names: ['dnd', 'quiet'], help: 'slashDnd', read: parseDnd },

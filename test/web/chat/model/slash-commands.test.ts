@@ -6,13 +6,13 @@
 import { describe, expect, it } from 'vitest';
 import { fromIrc } from '../../../../src/transport/irc/irc-line.ts';
 import { emptyState, withCommandApplied } from '../../../../src/web/chat/model/chat-state.ts';
+import { unmutedLevels } from '../../../../src/web/chat/model/notify-levels.ts';
 import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
 
 describe('slash commands', () => {
   it.each([
     ['/join lobby', ['join|#lobby']],
     ['/J #lobby', ['join|#lobby']],
-    ['/unmute', ['notify|#den|mentions']],
     ['/kick ann', ['remove|#den|ann']],
     [String.raw`/topic C:\new\table`, [String.raw`topic|#den|C:\\new\\table`]],
     ['/back', ['profile|away|']],
@@ -31,6 +31,7 @@ describe('slash commands', () => {
     ['/invite @ann, ben ann', { kind: 'add', names: ['ann', 'ben'] }],
     ['//join us', { kind: 'post', text: '/join us' }],
     ['//me waves', { kind: 'post', text: ' /me waves' }],
+    ['/unmute', { kind: 'unmute' }],
     ['/giphy cats', { kind: 'unknown', name: 'giphy' }],
   ])('parse %j as %j', (text, effect) => {
     expect(readSlashCommand(text, '#den')).toEqual(effect);
@@ -39,9 +40,7 @@ describe('slash commands', () => {
   it('unmute a group conversation for every message', () => {
     const room = withCommandApplied(emptyState, 'create|#den').rooms.get('#den')!;
     const rooms = new Map([['#den', { ...room, talk: ['ann', 'ben'] }]]);
-    expect(readSlashCommand('/unmute', '#den', { ...emptyState, rooms })).toMatchObject({
-      lines: ['notify|#den|all'],
-    });
+    expect(unmutedLevels({ ...emptyState, rooms }, '#den')).toEqual(['all', 'mentions']);
   });
 
   it.each(['/etc/hosts is empty', '// a comment', '//todo fix', ' /join us', '/', 'a /join'])(
