@@ -65,7 +65,13 @@ export type NodeEventDetails =
   | { readonly kind: 'vote'; readonly to: string; readonly term: number; readonly what: VoteMessage }
   /** A new leader has committed the first entry of its term, and with it everything before (§5.4.2, §8). */
   | { readonly kind: 'first-commit'; readonly term: number; readonly index: number }
-  | { readonly kind: 'peer'; readonly peer: string; readonly what: 'connected' | 'disconnected' }
+  | {
+      readonly kind: 'peer';
+      readonly peer: string;
+      readonly what: 'connected' | 'disconnected';
+      /** Set if this node has closed the connection, because the peer had stopped reading. */
+      readonly isTimeout?: true;
+    }
   | {
       readonly kind: 'snapshot';
       readonly what: 'taken' | 'sent' | 'installed';

@@ -23,6 +23,7 @@ import {
   type VoteMessage,
 } from '../../status/cluster-events.ts';
 import type { EventStream, StreamListener } from '../../transport/http/event-routes.ts';
+import { HAS_NOT_READ } from '../../transport/peers/outgoing-connection.ts';
 import { EventAggregator } from './event-aggregator.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { logIndex } from '../../raft/core/ids.ts';
@@ -246,8 +247,10 @@ function toStreamEvent(event: RaftEvent, lastActivity: () => LastActivity): Node
     }
     case 'peer-connected':
       return { kind: 'peer', peer: event.peer, what: 'connected' };
-    case 'peer-disconnected':
-      return { kind: 'peer', peer: event.peer, what: 'disconnected' };
+    case 'peer-disconnected': {
+      const isTimeout = event.why.startsWith(HAS_NOT_READ);
+      return { kind: 'peer', peer: event.peer, what: 'disconnected', ...(isTimeout && { isTimeout }) };
+    }
     case 'snapshot-taken':
       return { kind: 'snapshot', what: 'taken', ...snapshotOf(event) };
     case 'snapshot-sent':

@@ -29,6 +29,9 @@ import {
 import { HeartbeatConnection } from './heartbeat-connection.ts';
 import type { PeerLinksOptions } from './peer-links.ts';
 
+/** How the reason begins if an open connection has timed out. */
+export const HAS_NOT_READ = 'has not read from the connection';
+
 /** Describes how an outgoing connection, or the attempt to open it, has ended. */
 export interface ConnectionEnd {
   readonly kind:
@@ -125,7 +128,7 @@ export class OutgoingConnection {
     // not extend a deadline that is running.
     if (this.#deadline === undefined) {
       const { unreadMs } = this.#timeouts;
-      this.#setDeadline(unreadMs, `has not read from the connection for ${unreadMs} ms`);
+      this.#setDeadline(unreadMs, `${HAS_NOT_READ} for ${unreadMs} ms`);
     }
 
     const { bufferedBytes } = this;

@@ -51,11 +51,6 @@ export interface Failover {
  * that is further apart than this is taken to belong to another disturbance.
  */
 const MAX_CONTACT_SPREAD_MS = 3_000;
-/**
- * A dead leader's connections break before the other nodes miss it, or at about that time. Those of a silent
- * one time out later, which a slow election may outlast.
- */
-const MAX_BREAK_DELAY_MS = 500;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
 
@@ -126,12 +121,11 @@ function buildFailover(
 
   const lastHeardMs = Math.min(startMs, leaderLostMs);
   const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
-  const hasDied = disconnection !== undefined && disconnection.atMs <= leaderLostMs + MAX_BREAK_DELAY_MS;
   return {
     ...outcome,
     lastHeardMs,
     startsWith,
-    cause: causeOf(recentEvents, term, hasDied ? disconnection : undefined),
+    cause: causeOf(recentEvents, term, disconnection),
     events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
   };
 }
@@ -147,6 +141,9 @@ function contactTimesIn(events: readonly ClusterEvent[], oldLeader: string): rea
 /** Whether an event reports a broken connection to the old leader. */
 function isConnectionLost({ node, what }: ClusterEvent, oldLeader: string, newLeader: string): boolean {
   if (what.kind !== 'peer' || what.what !== 'disconnected') return false;
+
+  // The connections to a silent leader time out, on a busy machine even before the election begins.
+  if (what.isTimeout === true) return false;
 
   // If the old leader was re-elected, look for its own lost connections.
   if (oldLeader === newLeader) return node === oldLeader;

@@ -58,14 +58,11 @@ it('a leader whose connections stay open has stopped responding', () => {
   expect(failover?.cause).toBe('silent');
 });
 
-it('a leader whose connections time out during a slow election has not died', () => {
-  const lostAtMs = events.find(({ what }) => what.kind === 'role' && what.reason === 'leader-lost')!.atMs;
-  const slow = events.map((event) => {
-    if (event.what.kind === 'peer' && event.what.what === 'disconnected')
-      return { ...event, atMs: lostAtMs + 1_500 };
-    return 'term' in event.what && event.what.term === 5 ? { ...event, atMs: event.atMs + 2_000 } : event;
-  });
-  expect(failoversIn(slow)).toMatchObject([{ cause: 'silent' }]);
+it('a leader whose connections time out has not died', () => {
+  const timedOut = events.map((event) =>
+    event.what.kind === 'peer' ? { ...event, what: { ...event.what, isTimeout: true as const } } : event,
+  );
+  expect(failoversIn(timedOut)).toMatchObject([{ cause: 'silent' }]);
 });
 
 it("an outage counts from the leader's death, even if the next leader started much later", () => {
