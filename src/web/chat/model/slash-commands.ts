@@ -11,7 +11,7 @@ import {
 } from '../../../chat/text/names.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { emptyState, type ChatState } from './chat-state.ts';
-import { isRoom, keyOf } from './conversation.ts';
+import { isRoom } from './conversation.ts';
 import { supports, type Feature } from './features.ts';
 import { isGuestUser, type RoleState } from './guests.ts';
 import { knownNames, type KnownNames } from './names.ts';

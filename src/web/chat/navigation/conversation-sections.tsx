@@ -67,7 +67,8 @@ function listedWith(
 
 /** Returns the same state until something changes that the rows show. A loaded quote, say, does not. */
 export function useRowsState(state: ChatState): ChatState {
-  const { account, activity, blocked, conversations, isLoaded, online, people, renamed, rooms, rules } = state;
+  const { account, activity, blocked, conversations, isLoaded, online, people, renamed, rooms, rules } =
+    state;
   return useMemo(
     () => state,
     [account, activity, blocked, conversations, isLoaded, online, people, renamed, rooms, rules],
@@ -109,7 +110,12 @@ export const ConversationSections = memo((props: ConversationSectionsProps): JSX
 
   const renderLink = (arranged: Conversation): JSX.Element => {
     const name = nameOf(arranged);
-    const conversation = current.conversations.get(keyOf(name)) ?? { ...arranged, name, unread: 0, mentions: 0 };
+    const conversation = current.conversations.get(keyOf(name)) ?? {
+      ...arranged,
+      name,
+      unread: 0,
+      mentions: 0,
+    };
     const named = current.rooms.has(keyOf(name)) ? current : state;
     const link: RoomLinkProps = {
       conversation,

@@ -33,7 +33,10 @@ export function updateHistoryEntry(change: HistoryEntry): void {
  * Returns a list's filter, and stores it in the history entry.
  * @param last the filter that the list had last. It applies unless the entry has its own.
  */
-export function useListFilter<Filter extends string>(last: Store<Filter>, filters: readonly Filter[]): Filter {
+export function useListFilter<Filter extends string>(
+  last: Store<Filter>,
+  filters: readonly Filter[],
+): Filter {
   // This runs before the first render, so that the list never shows another filter's rows.
   useState(() => last.change((filter) => filters.find((it) => it === historyEntry().filter) ?? filter));
 

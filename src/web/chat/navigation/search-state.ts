@@ -14,8 +14,8 @@ interface Search {
   readonly isShown: boolean;
   /** Shows the results for this text. An empty one ends the search. */
   readonly show: (query: string) => void;
-  /** Call this for a click on a link, before the browser follows it. */
-  readonly onLink: (link: HTMLAnchorElement, click: MouseEvent) => void;
+  /** Call this for each click on the page, before the browser follows a link. */
+  readonly onClick: (click: MouseEvent) => void;
 }
 
 /** @param isAtList tells whether the address names no view, so that there is no result to return from. */
@@ -68,8 +68,12 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
     setSearch({ query, isShown });
   };
 
-  const onLink = (link: HTMLAnchorElement, click: MouseEvent): void => {
-    const opensElsewhere = click.ctrlKey || click.metaKey || click.shiftKey || click.altKey || link.target !== '';
+  const onClick = (click: MouseEvent): void => {
+    const link = (click.target as Element).closest<HTMLAnchorElement>('a[href]');
+    if (link === null) return;
+
+    const opensElsewhere =
+      click.ctrlKey || click.metaKey || click.shiftKey || click.altKey || link.target !== '';
     const isInPage = link.href.split('#')[0] === location.href.split('#')[0];
     if (opensElsewhere || !isInPage || click.defaultPrevented) return;
     if (link.hash === location.hash) return search.isShown ? uncover() : undefined;
@@ -81,7 +85,7 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
     location.replace(link.href);
   };
 
-  return { ...search, show, onLink };
+  return { ...search, show, onClick };
 }
 
 /** The tab's history outlasts a sign-out, and the next user must not get this one's searches. */

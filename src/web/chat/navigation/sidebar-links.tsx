@@ -143,7 +143,11 @@ export const PersonLink = memo(
     const time = lastMessageTime(conversation);
 
     return (
-      <Row {...{ conversation, shown, isOpen }} alerts={counts.alerts} classes={`person ${unreadClass(conversation, counts)}`}>
+      <Row
+        {...{ conversation, shown, isOpen }}
+        alerts={counts.alerts}
+        classes={`person ${unreadClass(conversation, counts)}`}
+      >
         <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
         <span class="about">
           <span class="name" title={shown}>

@@ -70,7 +70,10 @@ export function isUnread(state: ChatState, conversation: Conversation): boolean 
 }
 
 /** The unread conversations. Those that notify the user come first, such as rooms with a mention. */
-export function unreadByUrgency(state: ChatState, conversations: readonly Conversation[]): readonly Conversation[] {
+export function unreadByUrgency(
+  state: ChatState,
+  conversations: readonly Conversation[],
+): readonly Conversation[] {
   const urgencyOf = (it: Conversation): number => Math.sign(unreadCounts(state, it).alerts);
   return conversations
     .filter((it) => isUnread(state, it))
