@@ -350,7 +350,7 @@ describe('read marks and signing out (needs Chromium)', () => {
     await page.getByRole('link', { name: /^Activity.*13/ }).waitFor();
 
     // Alt+Shift+Down opens the next unread conversation, and Escape marks it as read.
-    const unreadRooms = page.locator('.sidebar .list .entry.unread');
+    const unreadRooms = page.locator('.sidebar .list .entry.unread:not([data-only-threads])');
     for (let left = rooms.length; left > 0; left -= 1) {
       const before = page.url();
       await page.keyboard.press('Alt+Shift+ArrowDown');
@@ -368,6 +368,7 @@ describe('read marks and signing out (needs Chromium)', () => {
       'the title counts one mention',
       async () => (await titleWithoutPlace(page)) === '(1) Conclave',
     );
+    await page.locator('.sidebar .list .count', { hasText: '@ 1' }).waitFor();
     await page.keyboard.press('Alt+Shift+ArrowDown');
     await page.locator('.activity .entry.unread', { hasText: 'in a thread' }).waitFor();
     await page.keyboard.press('Escape');

@@ -142,7 +142,7 @@ function contactTimesIn(events: readonly ClusterEvent[], oldLeader: string): rea
 function isConnectionLost({ node, what }: ClusterEvent, oldLeader: string, newLeader: string): boolean {
   if (what.kind !== 'peer' || what.what !== 'disconnected') return false;
 
-  // The connections to a silent leader time out, on a busy machine even before the election begins.
+  // The connections to a silent leader time out too, which a long election timeout outlasts.
   if (what.isTimeout === true) return false;
 
   // If the old leader was re-elected, look for its own lost connections.
