@@ -87,9 +87,9 @@ beforeAll(async () => {
   const options = { secret: 's'.repeat(43), publicUrl: PUBLIC_URL, host: OWN_ADDRESS };
   cluster = await RealCluster.launch(options);
 
-  // Only a port that the network reaches asks for a login before there are guests.
+  // A node with a secret asks for a login even before there are guests.
   const list = await (await cluster.connect('n1')).ask('2');
-  expect(list.includes('Showing all accounts')).toBe(OWN_ADDRESS === undefined);
+  expect(list).not.toContain('Showing all accounts');
 
   const samira = await connect('n2', `1|samira|${PASSWORD}`);
   await must(samira, 'create|#general|all', '3|#general|the budget of all', 'user-group|oncall|samira|yes');
@@ -114,7 +114,7 @@ it('an operator invites guests once sign-up is no longer open, and cannot open i
     expect(created).toContain(`It makes a guest of ${room}, who can read its earlier messages.`);
     expect(await conclave(cluster, 'invitations', 'list')).toContain(`guest of ${room}: ${name}`);
 
-    const [, code] = new RegExp(`${PUBLIC_URL}/#invitation=(\\w+)&guest=${room.slice(1)}\\s`).exec(created)!;
+    const [, code] = new RegExp(`${PUBLIC_URL}/#invitation=(\\S+)&guest=${room.slice(1)}\\s`).exec(created)!;
     await connect('n2', `register|${code}|${name}|${PASSWORD}`);
   }
 

@@ -99,7 +99,7 @@ describe("the team's name and invitations (needs Chromium)", () => {
     const { page } = await Person.open(cluster, 'n1', 'visitor', browser);
     await page.getByRole('heading', { name: TEAM }).waitFor();
     expect(await page.getByText('keeps running').count()).toBe(0);
-    await page.getByLabel('Password (optional)').waitFor();
+    await page.getByLabel('Password', { exact: true }).waitFor();
 
     await button(page, 'Sign in').click();
     await typeInto(page.getByLabel('Name'), 'mia@example.com');
