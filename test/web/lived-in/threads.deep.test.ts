@@ -94,6 +94,29 @@ describe('threads in the lived-in chat (needs Chromium)', () => {
     },
   );
 
+  it.each(DEVICES)('have their summary after a jump, far from their replies, on a %s', async (device) => {
+    const { accounts, admin, hero } = chat;
+    const room = `#far-${device}`;
+    const otherPosts = numbered(250).map((text) => `3|${room}|${text}`);
+    await accounts.askAll(admin.name, [`create|${room}|all`]);
+    const earlier = await accounts.post(admin.name, room, 'Who has the tent?');
+    const question = await accounts.post(admin.name, room, 'Who has the stove?');
+    const comments = [earlier, question, question, question].map((id) => `comment|${id}|I do`);
+    await accounts.askAll(admin.name, [...otherPosts, ...comments, ...otherPosts]);
+    await accounts.askAll(hero.name, [`join|${room}`]);
+
+    const { page } = await visit(cluster, browser, hero, device);
+    await page.evaluate((id) => void (location.hash = `/${id}`), question);
+    const summary = page.locator(`.message[data-id="${question}"] .reply-count`);
+    await expect.poll(() => summary.textContent()).toContain('3 replies');
+    await expect.poll(() => isInView(summary)).toBe(true);
+
+    await accounts.askAll(admin.name, [`comment|${question}|And the gas`]);
+    await expect.poll(() => summary.textContent()).toMatch(/4 replies.*New$/);
+    await summary.click();
+    await page.locator('.thread').getByText('And the gas').waitFor();
+  });
+
   it('leave the replies above a linked mention unread, and offer to go there', async () => {
     await beginThread('Skipped', [
       '@mia first question',
