@@ -97,7 +97,8 @@ describe('ChatClient message methods', () => {
     expect(whole.length).toBeGreaterThan(1);
     expect(await codeOf(ben!.thread(1_000_000))).toBe('NOT_FOUND');
 
-    const [first, ...replies] = await ann!.thread(original);
+    // A summary does not count the deleted reply.
+    const [first, ...replies] = (await ann!.thread(original)).filter(({ kind }) => kind !== 'deleted');
     const last = replies.at(-1)!;
     expect(await ann!.threadSummaries(first!.conversation, original, last)).toMatchObject([
       { id: original.id, count: replies.length, lastReply: last.id, lastTime: last.time },
