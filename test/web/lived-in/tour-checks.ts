@@ -36,3 +36,19 @@ export const signFaults = (page: Page): Promise<readonly string[]> =>
     };
     return [...document.querySelectorAll(signs)].some(isSeen) ? [] : ["the title's count has no sign"];
   });
+
+/** Closes the open dialogs with Escape, and checks that a text field which then has the focus takes a letter. */
+export async function typingFaults(page: Page): Promise<readonly string[]> {
+  const dialogs = page.locator('dialog[open]');
+  // A dialog can have a list of suggestions, or have opened another dialog.
+  for (let presses = 0; presses < 4 && (await dialogs.count()) > 0; presses += 1)
+    await page.keyboard.press('Escape');
+  if ((await dialogs.count()) > 0) return ['Escape does not close it'];
+
+  const field = page.locator(':is(textarea, input):read-write:focus');
+  const textBefore = (await field.count()) > 0 ? await field.inputValue() : null;
+  await page.keyboard.type('x');
+
+  const isLost = textBefore !== null && (await field.inputValue()) === textBefore;
+  return isLost ? ['the focused field ignores a letter after it has closed'] : [];
+}

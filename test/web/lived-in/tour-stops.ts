@@ -154,6 +154,13 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     ),
     dialog('SearchDialog', 'Find messages', '', press(/^Find messages by/)),
     dialog('Switcher', 'Ctrl+K', '', key('Control+k'), type('dialog input', 'north')),
+    dialog(
+      'Switcher',
+      'Ctrl+K in the message field',
+      room,
+      type('.composer textarea', 'a'),
+      key('Control+k'),
+    ),
     dialog('ShortcutList', 'shortcuts', '', key('Control+/')),
     dialog('SettingsDialog', 'Settings', '', click('.sidebar .account')),
     dialog('EditSectionDialog', 'section', '', press('Rename or remove Agencies and other outsiders')),

@@ -1,13 +1,14 @@
 /*
- * Visits every screen and dialog of the lived-in chat on a laptop and a phone, and checks four rules:
+ * Visits every screen and dialog of the lived-in chat on a laptop and a phone, and checks five rules:
  *
  * 1. The document never scrolls. Its panes do.
  * 2. A name or topic that is cut can be read in full.
  * 3. Whatever the tab's title counts has a sign inside the window.
  * 4. A conversation opens at its first unread message. Any other list starts at its top when its content is
  *    replaced, and keeps its position when the user comes back.
+ * 5. After a dialog has closed, the field that has the focus takes a letter.
  *
- * threads.deep.test.ts checks the last rule for threads and Activity.
+ * threads.deep.test.ts checks the fourth rule for threads and Activity.
  * If TOUR_PICTURES names a folder, a screenshot of each stop is saved there.
  */
 
@@ -18,7 +19,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { startChromium } from '../browsers/installed-browsers.ts';
 import { fillLivedInChat, type LivedInChat } from './lived-in-chat.ts';
-import { layoutFaults, signFaults } from './tour-checks.ts';
+import { layoutFaults, signFaults, typingFaults } from './tour-checks.ts';
 import { LISTS, listFaults } from './tour-lists.ts';
 import { cutNameFaults } from './tour-names.ts';
 import { NOT_VISITED, goTo, prepareStops, untilLoaded, type Stop } from './tour-stops.ts';
@@ -63,7 +64,7 @@ describe('tour of the lived-in chat (needs Chromium)', () => {
     expect(new Set(named)).toEqual(new Set(componentsWithDialog()));
   });
 
-  /** Checks the first three rules at a stop, and on each of its tabs with everything unfolded. */
+  /** Checks all rules but the fourth at a stop, and on each of its tabs with everything unfolded. */
   async function faultsAt(page: Page, device: Device, stop: Stop, tried: Set<string>): Promise<string[]> {
     await goTo(page, device, stop);
     const tabs = await page.getByRole('tab').allTextContents();
@@ -88,6 +89,9 @@ describe('tour of the lived-in chat (needs Chromium)', () => {
       ];
       faults.push(...found.map((fault) => `${name}: ${fault}`));
     }
+
+    if (stop.component !== undefined)
+      faults.push(...(await typingFaults(page)).map((fault) => `${stop.name}: ${fault}`));
     return faults;
   }
 
