@@ -27,6 +27,7 @@ import { loadPicture } from './report/load-picture.ts';
 import { loadReport } from './report/load-report.ts';
 import { roomsReport } from './rooms/rooms-report.ts';
 import { runRooms, type RoomsOptions } from './rooms/run-rooms.ts';
+import { addSearchCommand } from './search/command.ts';
 import { ClusterSystem } from './system/cluster-system.ts';
 import type { LoadKindName } from './system/system.ts';
 import { addTeamCommand } from './team/command.ts';
@@ -315,6 +316,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   addTeamCommand(program, say, printResult);
   addPageCommand(program, say, printResult);
   addMemoryCommand(program, say);
+  addSearchCommand(program, say);
   await program.parseAsync([...argv]);
 }
 

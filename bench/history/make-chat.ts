@@ -30,7 +30,7 @@ const BOB = 2;
 /** The oldest line of the chat, in `#room0`. No other line has its first word. */
 export const FIRST_LINE = 'xylophone is the first word of this chat';
 
-const command = (body: CommandBody, connection = ANN): Uint8Array =>
+export const command = (body: CommandBody, connection = ANN): Uint8Array =>
   encodeCommand({ connection: connectionNumber(connection), request: null, body });
 
 /** Texts of random words. None has an x. */
@@ -46,26 +46,50 @@ export function sampleTexts(random = seededRandom(1)): readonly string[] {
   );
 }
 
+/** Applies commands to a chat that is being made. */
+export type Fill = (apply: (commands: readonly Uint8Array[]) => void, machine: ChatMachine) => Promise<void>;
+
 /**
- * Applies this many lines of the accounts `ann` and `bob` without a cluster, and writes the chat into the
- * folder of n1 as `conclave restore` would. The limits are those of a new cluster with this heap.
+ * Fills a chat without a cluster, and writes it into the folder of n1 as `conclave restore` would. The limits
+ * are those of a new cluster with this heap.
  * @param versions those of an earlier release, for a chat that it can open.
  */
-export async function makeChat(
+export async function writeChat(
   { path, config }: BenchFolder,
-  lines: number,
   heapBytes: number,
-  versions = THIS_RELEASE.program,
+  versions: typeof THIS_RELEASE.program,
+  fill: Fill,
 ): Promise<void> {
   const cold = openHistoryFile(path, () => undefined);
   const machine = new ChatMachine({ cold });
   const replica = new Replica(machine, versions, chatLimits(config, heapBytes));
+  const apply = (commands: readonly Uint8Array[]): void => replica.applyAll(replica.batched(commands));
+  apply([command({ kind: 'configure', limits: conversationLimits(config) }, 0)]);
+  await fill(apply, machine);
+
+  const { applier } = replica;
+  await createClusterFrom(
+    { machine, applier, index: applier.appliedIndex, atMs: Date.now() },
+    config,
+    nodeId('n1'),
+  );
+  await cold.close();
+}
+
+/** Writes a chat with this many lines of the accounts `ann` and `bob`. */
+export const makeChat = (
+  folder: BenchFolder,
+  lines: number,
+  heapBytes: number,
+  versions = THIS_RELEASE.program,
+): Promise<void> =>
+  writeChat(folder, heapBytes, versions, (apply, machine) => addLines(lines, apply, machine));
+
+async function addLines(lines: number, ...[apply, machine]: Parameters<Fill>): Promise<void> {
   const rooms = Array.from({ length: ROOMS }, (_, at) => `#room${at}`);
   const random = seededRandom(1);
   const texts = sampleTexts(random);
-  const apply = (commands: readonly Uint8Array[]): void => replica.applyAll(replica.batched(commands));
   apply([
-    command({ kind: 'configure', limits: conversationLimits(config) }, 0),
     command({ kind: 'create', name: 'ann', passwordHash: null }),
     ...rooms.map((room) => command({ kind: 'found', room, entry: 'open', shows: 'all' })),
     command({ kind: 'send', to: '#room0', text: FIRST_LINE, wallTimeMs: 0 }),
@@ -93,11 +117,4 @@ export async function makeChat(
     apply(Array.from({ length: count / REACTED }, react));
     await nextTurn();
   }
-  const { applier } = replica;
-  await createClusterFrom(
-    { machine, applier, index: applier.appliedIndex, atMs: Date.now() },
-    config,
-    nodeId('n1'),
-  );
-  await cold.close();
 }

@@ -88,7 +88,7 @@ async function measureNode({ name, program }: Release, { config, path }: BenchFo
 }
 
 /** Waits until the node has prepared its searches and built the index of Activity. */
-async function untilPrepared(node: NodeConfig, signal: AbortSignal): Promise<void> {
+export async function untilPrepared(node: NodeConfig, signal: AbortSignal): Promise<void> {
   for (;;) {
     const history = (await statusOf(node))?.history;
     if (history?.unpreparedBytes === 0 && history.unindexedLines === 0) return;

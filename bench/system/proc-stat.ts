@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 
 /** The kernel counts CPU time in hundredths of a second. */
 const TICK_US = 10_000;
@@ -21,6 +21,14 @@ export function processorTimeUs(pid: number): number {
   const children = readOrNothing(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
   for (const child of children) timeUs += processorTimeUs(Number(child));
   return timeUs;
+}
+
+/** The CPU time of the threads that a process has now, in milliseconds. It is exact, but omits ended ones. */
+export function threadTimeMs(pid: number): number {
+  const timesNs = readdirSync(`/proc/${pid}/task`).map((thread) =>
+    Number.parseInt(readOrNothing(`/proc/${pid}/task/${thread}/schedstat`) || '0'),
+  );
+  return timesNs.reduce((sum, it) => sum + it) / 1e6;
 }
 
 /** The resident memory of a process. 0 if there is no such process. */
