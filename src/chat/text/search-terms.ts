@@ -94,11 +94,38 @@ const fold = (text: string): string =>
     .replaceAll(HAS_EQUIVALENT, (letter) => EQUIVALENTS.get(letter) ?? letter)
     .normalize('NFC');
 
+/** A letter with all that may compose with it: marks, Korean vowels and finals, and invisible characters. */
+const LETTER = /.[\p{M}\p{Default_Ignorable_Code_Point}\u1160-\u11ff\u3131-\u318e\uff9e-\uffdc]*/gsu;
+
+/** A folded text. The character at each of its offsets comes from `starts[offset]` up to `ends[offset]`. */
+export interface FoldedText {
+  readonly folded: string;
+  readonly starts: readonly number[];
+  readonly ends: readonly number[];
+}
+
+/** Like `foldForSearch`, but letter by letter, because folding changes lengths, as from `ß` to `ss`. */
+export function foldWithOffsets(text: string): FoldedText {
+  let folded = '';
+  const starts: number[] = [];
+  const ends: number[] = [];
+  for (const { 0: letter, index } of text.matchAll(LETTER)) {
+    folded += foldForSearch(letter);
+    while (starts.length < folded.length) {
+      starts.push(index);
+      ends.push(index + letter.length);
+    }
+  }
+  return { folded, starts, ends };
+}
+
 /** Percent-encoded bytes in a URL, as in `M%C3%A4rz`. */
 const PERCENT_ENCODED = /(?:%[0-9a-f]{2})+/gi;
 
 /** Stands for `has:file` in a searchable text. No typed word matches it, because those are in lower case. */
 export const HAS_FILE = 'FILE';
+/** Likewise for `has:link`, but only in a slab's search texts, because finding links is slow. */
+export const HAS_LINK = 'LINK';
 
 /**
  * Returns the folded text that a search scans, which has the caption and the names of files, but not their
@@ -106,10 +133,13 @@ export const HAS_FILE = 'FILE';
  */
 export function searchableText(text: string): string {
   const { caption, files } = parseAllFiles(text);
-  const decoded = caption.includes('%') ? caption.replaceAll(PERCENT_ENCODED, percentDecode) : caption;
+  const decoded = withPercentsDecoded(caption);
   const words = foldForSearch(decoded === caption ? caption : `${caption}\n${decoded}`);
   return files.reduce((all, { name }) => `${all}\n${foldForSearch(name)}\n${HAS_FILE}`, words);
 }
+
+export const withPercentsDecoded = (text: string): string =>
+  text.includes('%') ? text.replaceAll(PERCENT_ENCODED, percentDecode) : text;
 
 function percentDecode(coded: string): string {
   try {

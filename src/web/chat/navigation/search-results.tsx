@@ -7,8 +7,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import { useContext, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
@@ -29,6 +28,7 @@ import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
 import { MessageEntry } from './message-entry.tsx';
+import { excerptOf } from './search-excerpt.ts';
 import { SearchFilters } from './search-filters.tsx';
 import { filterWarnings, search, type SearchOutcome } from './search.ts';
 
@@ -188,6 +188,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                 <span class="preview" dir="auto">
                   <HighlightedText
                     text={plainTextWithNames(localText(state, { ...line, text: textWithEmoji(line) }), shown)}
+                    source={line.text}
                     query={query}
                   />
                 </span>
@@ -200,66 +201,13 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   );
 }
 
-/** Search filters, which are not highlighted in the results. */
-const FILTER = /^(?:from|in|after|before|has):/;
-/** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
-const TERM = /"([^"]+)"|\S+/g;
-const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
-/**
- * If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are
- * shown.
- */
-const MAX_MATCH_OFFSET = 60;
-
-/** A pattern whose one group matches any word or phrase of the query, in folded text. Null if it has none. */
-function termsPattern(query: string): RegExp | null {
-  const terms = Array.from(foldForSearch(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word);
-  const words = terms.filter((word) => word !== '' && !FILTER.test(word));
-  if (words.length === 0) return null;
-
-  const escaped = words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&'));
-  return new RegExp(`(${escaped.join('|')})`);
-}
-
-/** The offset from which a text is shown. For a late match, it is the start of a word shortly before. */
-function excerptStart(text: string, firstMatch: number): number {
-  if (firstMatch <= MAX_MATCH_OFFSET) return 0;
-  return text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1;
-}
-
-/**
- * Removes case and accents, so that `Café` becomes `cafe`. An offset in the result is also valid in the
- * original. Returns null if it would not be, because the length has changed.
- */
-function foldKeepingOffsets(text: string): string | null {
-  // Folding would drop the invisible characters that set the direction of a text, so spaces replace them.
-  const folded = foldForSearch(text.replaceAll(/\p{Bidi_Control}/gu, ' '));
-  return folded.length === text.length ? folded : null;
-}
-
-/** A text with the search terms highlighted. They are found in the folded text, and marked in this one. */
-function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
-  const pattern = termsPattern(query);
-  const folded = foldKeepingOffsets(text);
-  if (pattern === null || folded === null) return <>{text}</>;
-
-  const start = excerptStart(text, folded.search(pattern));
-
-  // The pattern has one group, so `split` keeps the matches, at odd indexes.
-  let at = start;
-  const parts = folded
-    .slice(start)
-    .split(pattern)
-    .map((part, index) => {
-      const original = text.slice(at, at + part.length);
-      at += part.length;
-      return index % 2 === 1 ? <mark key={index}>{original}</mark> : original;
-    });
-
-  return (
-    <>
-      {start > 0 && '… '}
-      {parts}
-    </>
-  );
+/** The part of a message that has a hit, with the search terms highlighted. */
+function HighlightedText(props: {
+  readonly text: string;
+  readonly source: string;
+  readonly query: string;
+}): JSX.Element {
+  const { text, source, query } = props;
+  const parts = useMemo(() => excerptOf(text, source, query), [text, source, query]);
+  return <>{parts.map((part, index) => (part.isHit ? <mark key={index}>{part.text}</mark> : part.text))}</>;
 }

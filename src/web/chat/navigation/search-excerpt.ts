@@ -1,0 +1,63 @@
+/* Chooses the part of a message that a search result shows, and finds the hits in it. */
+
+import { foldForSearch, foldWithOffsets, withPercentsDecoded } from '../../../chat/text/search-terms.ts';
+
+/** Search filters, which are not highlighted in the results. */
+const FILTER = /^(?:from|in|after|before|has):/;
+/** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
+const TERM = /"([^"]+)"|\S+/g;
+const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
+/** If the first hit lies beyond this offset, the text starts shortly before it, because few lines are shown. */
+const MAX_HIT_OFFSET = 60;
+
+export interface ExcerptPart {
+  readonly text: string;
+  readonly isHit: boolean;
+}
+
+/**
+ * Splits a message into its hits and the text between them.
+ * @param shown the message as plain text.
+ * @param source the message as it was written. It is used if only it has a hit, as in a link's address.
+ */
+export function excerptOf(shown: string, source: string, query: string): readonly ExcerptPart[] {
+  const pattern = termsPattern(query);
+  const hasHit = (it: string): boolean => pattern !== null && foldForSearch(it).search(pattern) !== -1;
+  const text = [shown, source, withPercentsDecoded(source)].find(hasHit);
+  if (pattern === null || text === undefined) return [{ text: shown, isHit: false }];
+
+  const { folded, starts, ends } = foldWithOffsets(text);
+  let at = excerptStart(text, starts[folded.search(pattern)] ?? 0);
+  const parts: ExcerptPart[] = at > 0 ? [{ text: '… ', isHit: false }] : [];
+
+  for (const { 0: hit, index } of folded.matchAll(pattern)) {
+    // Two hits can lie in one letter, such as `s` and `s` in `ß`.
+    const start = Math.max(at, starts[index] ?? at);
+    const end = ends[index + hit.length - 1] ?? start;
+    parts.push({ text: text.slice(at, start), isHit: false }, { text: text.slice(start, end), isHit: true });
+    at = end;
+  }
+  return [...parts, { text: text.slice(at), isHit: false }].filter((part) => part.text !== '');
+}
+
+/** A pattern that matches any word or phrase of the query, in folded text. Null if it has none. */
+function termsPattern(query: string): RegExp | null {
+  const terms = Array.from(foldForSearch(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word);
+  const words = terms.filter((word) => word !== '' && !FILTER.test(word));
+  if (words.length === 0) return null;
+
+  const escaped = words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&'));
+  return new RegExp(escaped.join('|'), 'g');
+}
+
+/** The offset from which a text is shown. For a late hit, it is the start of a word shortly before. */
+function excerptStart(text: string, firstHit: number): number {
+  if (firstHit <= MAX_HIT_OFFSET) return 0;
+
+  const wordStart = text.lastIndexOf(' ', firstHit - MAX_HIT_OFFSET / 2) + 1;
+  if (firstHit - wordStart <= MAX_HIT_OFFSET) return wordStart;
+
+  // Japanese and long addresses have no spaces. Cutting by code points keeps an emoji's two halves together.
+  const before = Array.from(text.slice(firstHit - MAX_HIT_OFFSET, firstHit)).slice(-MAX_HIT_OFFSET / 4);
+  return firstHit - before.join('').length;
+}
