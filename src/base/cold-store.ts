@@ -29,8 +29,11 @@ export interface ColdBytes {
   prefetch(at: number, bytes: number, pending: PendingReads): boolean;
   /** Reads all bytes, bypassing the cache. Blocks on the disk. */
   readAllSync(): Uint8Array;
-  /** Reads all bytes, bypassing the cache. Calls back synchronously if they are still in memory. */
-  readAll(done: (bytes: Uint8Array) => void): void;
+  /**
+   * Reads all bytes, bypassing the cache. Calls back synchronously if they are still in memory.
+   * @param spare memory that it may read into, which is faster than allocating.
+   */
+  readAll(done: (bytes: Uint8Array) => void, spare?: Uint8Array): void;
   /** Marks the bytes as in use. */
   retain(): void;
 }

@@ -56,6 +56,7 @@ export interface HistoryFileStatus {
   readonly unwrittenBytes: number;
   /** Why the last write failed; null if it succeeded. */
   readonly writeError: string | null;
+  /** Without those of `readAll`. Anybody can see this count, and a search's would show what hidden texts say. */
   readonly reads: number;
   /** Reads during which the node did nothing else. */
   readonly blockingReads: number;
@@ -98,6 +99,7 @@ interface PageRead {
   to: number;
   /** True for a prefetch, whose pages go into the cache. False for `readAll`. */
   readonly isForCache: boolean;
+  readonly spare?: Uint8Array | undefined;
   /** The callbacks that receive the pages once they are read. */
   readonly waiting: ((bytes: Uint8Array) => void)[];
 }
@@ -219,13 +221,14 @@ export class HistoryFile implements ColdStore {
         extent.onFree = undefined;
         return extent.bytes ?? this.#readSync(extent, 0, this.#pagesIn(extent.length));
       },
-      readAll: (done) => {
+      readAll: (done, spare) => {
         extent.onFree = undefined;
         if (extent.bytes !== null) return done(extent.bytes);
         // A garbage-collected handle would release the extent during the read. The second callback prevents
         // that, because it references the handle.
         const waiting = [done, () => handle.retain()];
-        this.#reads.push({ extent, from: 0, to: this.#pagesIn(extent.length), isForCache: false, waiting });
+        const to = this.#pagesIn(extent.length);
+        this.#reads.push({ extent, from: 0, to, isForCache: false, spare, waiting });
         this.#readNext();
       },
       retain: () => {
@@ -376,6 +379,7 @@ export class HistoryFile implements ColdStore {
 
   #readSync(extent: Extent, from: number, to: number): Uint8Array {
     const { into, position } = this.#prepareRead(extent, from, to);
+    this.#status.reads += 1;
     this.#status.blockingReads += 1;
 
     let problem: unknown;
@@ -437,7 +441,8 @@ export class HistoryFile implements ColdStore {
     while (this.#activeReads < MAX_READS) {
       const read = this.#reads.shift();
       if (read === undefined) return;
-      const { into, position } = this.#prepareRead(read.extent, read.from, read.to);
+      const { into, position } = this.#prepareRead(read.extent, read.from, read.to, read.spare);
+      if (read.isForCache) this.#status.reads += 1;
       this.#activeReads += 1;
       this.#file.read(into, position, (error) => {
         this.#activeReads -= 1;
@@ -486,10 +491,12 @@ export class HistoryFile implements ColdStore {
     { firstPage: first, length }: Extent,
     from: number,
     to: number,
+    spare?: Uint8Array,
   ): { readonly into: Uint8Array; readonly position: number } {
     const pageBytes = this.#pageBytes;
-    this.#status.reads += 1;
-    const into = new Uint8Array(Math.min(to * pageBytes, length) - from * pageBytes);
+    const bytes = Math.min(to * pageBytes, length) - from * pageBytes;
+    const into =
+      spare !== undefined && spare.length >= bytes ? spare.subarray(0, bytes) : new Uint8Array(bytes);
     return { into, position: ((first ?? 0) + from) * pageBytes };
   }
 

@@ -276,6 +276,7 @@ export class MessageBuilder {
       hash.add(fact);
       if (line !== null) this.#state.conversations.history.add(line.conversation, line.share, fact.bytes);
       this.#conversations.metadata.message(record.id, record);
+      return line;
     });
   }
 

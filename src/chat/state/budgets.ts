@@ -1,3 +1,4 @@
+import { MIB } from '../../base/units.ts';
 import { workDone } from '../../base/work.ts';
 
 /**
@@ -9,20 +10,19 @@ export const budgets = {
   turn: 4_096,
   /** The most lines that are loaded from the disk together. */
   batchLines: 256,
-  /** A search, an Activity page or a thread stops after this many lines, and returns a cursor. */
+  /** An Activity page or a thread stops after this many lines, and returns a cursor. */
   scannedLines: 100_000,
-  /** A search checks its deadline after this many lines. */
-  searchStep: 1_000,
+  /** A search stops after this many bytes of prepared slabs, and returns a cursor. */
+  searchedBytes: 256 * MIB,
+  /** It stops after this many if the connection's next request waits. */
+  hurriedBytes: 8 * MIB,
+  /** Searches use no filters while all messages together have at most this many bytes. */
+  unfilteredBytes: 16 * MIB,
   /** The most lines in one page of search results or of Activity, and in one page of a thread. */
   foundLines: 50,
   threadLines: 100,
   /** A list of reactions or of thread summaries stops after this many lines, and returns a cursor. */
   reactionLines: 1_000,
-  /** One shortlist of a search covers at most this many lines, and reads about this many pages. */
-  shortlistLines: 8_000,
-  shortlistPages: 128,
-  /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
-  readsPerSearchTexts: 16,
   /** Unread texts and mentions are counted up to this number. */
   unreadTexts: 100,
   /** A batch of the Activity index ends after this many rows, or with this many candidates. */

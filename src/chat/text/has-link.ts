@@ -4,11 +4,16 @@ import { parseAllFiles } from './file-address.ts';
 import type { Markup } from './inline-markup.ts';
 import { ME, markup } from './markup.ts';
 
+/** Every link has one of these: a scheme, `www.`, an `@` within a word, or eight digits close together. */
+const MAY_HAVE_LINK = /:\/\/|www\.|\S@|(?:\d\D{0,5}){7}\d/i;
+
 /**
  * Whether the chat page shows a link in this message: a web address, an email address or a phone number. An
  * address in code is no link, and neither is a file.
  */
 export function containsLink(text: string): boolean {
+  if (!MAY_HAVE_LINK.test(text)) return false;
+
   const { caption } = parseAllFiles(text);
   return markup(caption.startsWith(ME) ? caption.slice(ME.length) : caption).some(isOrHasLink);
 }

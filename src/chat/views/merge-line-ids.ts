@@ -1,6 +1,6 @@
 /*
- * Merges the IDs of lines (messages and events) from many conversations into one sorted sequence, for pushes
- * and for search. IDs increase across the whole chat, and each conversation has a sorted list of its own. The
+ * Merges the IDs of lines (messages and events) from many conversations into one sorted sequence.
+ * IDs increase across the whole chat, and each conversation has a sorted list of its own. The
  * merge is lazy, because callers usually need only the first few.
  *
  * There are two kinds of generators here. A `Pausing` one prepares a merge, and its bare `yield` lets other
@@ -14,6 +14,7 @@ import { isConfined } from '../state/guests.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import { countEntries } from '../../base/work.ts';
 import type { MessageReader } from './message-reader.ts';
+import { buildHeap, siftDown, takeLowest } from './min-heap.ts';
 
 /**
  * If the whole chat has at most this many new messages for each of the account's conversations, checking
@@ -35,8 +36,7 @@ export interface Span {
 
 /** One input of the merge, which is one conversation. */
 interface MergeSource {
-  /** Its next ID. It is negated in a descending merge, so that the lowest value always comes first. */
-  next: number;
+  next: MessageId;
   readonly rest: IdSequence;
 }
 
@@ -68,7 +68,7 @@ export function* idsAfter(reader: MessageReader, after: number, of: 'all' | 'roo
   // A guest must not even learn how many rooms have banned them, so their conversations count as one.
   const conversationCount = isConfined(state, account) ? 1 : indexes.length;
   const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * conversationCount;
-  const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
+  const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, spanOf);
   if (legacy.length === 0) return ids;
 
   const legacyAfter = legacy.filter((id) => id > after && id < firstLine);
@@ -96,18 +96,15 @@ export function takeIds(ids: Iterator<MessageId>, max: number): readonly Message
 }
 
 /**
- * Returns the line IDs of these conversations as one sequence, ascending (`after`) or descending (`before`).
+ * Returns the line IDs of these conversations as one ascending sequence.
  * It pauses while it prepares the merge, because an account may have thousands of conversations.
  * @param spanOf gives the range of each conversation. Null leaves it out.
  */
 export function* mergeConversationIds(
   { state, turn }: Pick<MessageReader, 'state' | 'turn'>,
   indexes: readonly ConversationIndex[],
-  direction: 'after' | 'before',
   spanOf: (index: ConversationIndex) => Span | null,
 ): Pausing<IdSequence> {
-  const sign = direction === 'after' ? 1 : -1;
-
   // Find the first ID of each conversation. The list may change during a pause, so it is copied.
   const sources: MergeSource[] = [];
   for (const index of indexes.slice()) {
@@ -116,68 +113,41 @@ export function* mergeConversationIds(
     const span = spanOf(index);
     if (span === null) continue;
 
-    const rest = idsWithin(state.conversations.lines.of(index), span, direction);
+    const rest = idsWithin(state.conversations.lines.of(index), span);
     const first = rest.next();
-    if (first.done !== true) sources.push({ next: sign * first.value, rest });
+    if (first.done !== true) sources.push({ next: first.value, rest });
   }
 
-  // Build a min-heap of the sources: the one at position n has a lower `next` than its two children, at 2n +
-  // 1 and 2n + 2. Each ID then takes few steps, however many conversations there are. Only the first half of
-  // the positions has children.
-  for (let at = sources.length >> 1; at >= 0; at -= 1) {
-    while (turn.isOver()) yield;
-    const source = sources[at];
-    if (source !== undefined) siftDown(sources, source, at);
-  }
-
-  return drain(sources, sign);
+  // With a heap, each ID takes few steps, however many conversations there are.
+  yield* buildHeap(sources, turn);
+  return drain(sources);
 }
 
 /** Yields the IDs of a heap of sources in order. */
-function* drain(sources: MergeSource[], sign: number): IdSequence {
+function* drain(sources: MergeSource[]): IdSequence {
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
-    yield messageId(sign * source.next);
+    yield source.next;
 
     // The source at the top advances to its next ID, and sinks to its new place.
     const next = source.rest.next();
-    if (next.done !== true) {
-      source.next = sign * next.value;
+    if (next.done === true) {
+      takeLowest(sources);
+    } else {
+      source.next = next.value;
       siftDown(sources, source);
-      continue;
     }
-
-    // It has no more IDs, so the heap's last source replaces it.
-    const last = sources.pop();
-    if (last !== undefined && last !== source) siftDown(sources, last);
   }
-}
-
-/** Puts `source` at this position of the heap, and moves it down while a child has a lower `next`. */
-function siftDown(heap: MergeSource[], source: MergeSource, start = 0): void {
-  let at = start;
-  for (;;) {
-    countEntries(1);
-    const left = heap[2 * at + 1];
-    const right = heap[2 * at + 2];
-    const isRight = right !== undefined && left !== undefined && right.next < left.next;
-    const child = isRight ? right : left;
-    if (child === undefined || source.next <= child.next) break;
-
-    heap[at] = child;
-    at = 2 * at + (isRight ? 2 : 1);
-  }
-  heap[at] = source;
 }
 
 /** Yields a list's IDs within a span, read in growing batches, because callers usually need only a few. */
-function* idsWithin(lines: IdList, { first, below }: Span, direction: 'after' | 'before'): IdSequence {
+function* idsWithin(lines: IdList, { first, below }: Span): IdSequence {
   // Each batch begins just beyond this ID.
-  let cursor = direction === 'after' ? first - 1 : below;
+  let cursor = first - 1;
 
   for (let batchSize = 1; ; batchSize = Math.min(BATCH_GROWTH * batchSize, MAX_BATCH)) {
-    const batch = lines[direction](cursor, batchSize);
+    const batch = lines.after(cursor, batchSize);
     for (const id of batch) {
-      if (id < first || id >= below) return;
+      if (id >= below) return;
       yield id;
       cursor = id;
     }

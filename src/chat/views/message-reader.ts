@@ -14,14 +14,15 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isRefusal } from '../rules/command.ts';
 import { refuseIfNoSpaceForLine } from '../rules/limits.ts';
 import { addMember, roomToJoin } from '../rules/rooms.ts';
-import { firstLineSince, type Run } from '../state/time-runs.ts';
+import { firstLineSince } from '../state/time-runs.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { blocksOf, firstReadable, memberOf, type Room } from '../state/conversation.ts';
 import { knowsOfRoom } from '../state/conversation-tables.ts';
 import { isConfined, isOpenTo } from '../state/guests.ts';
 import type { Reaction } from '../state/message-metadata.ts';
-import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { decodeText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
+import type { Candidate, Clue } from '../state/messages/search-texts.ts';
+import type { SlabSearch } from '../state/messages/slab-search.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import type { Connection } from '../state/records.ts';
 import type { Message } from '../state/result.ts';
@@ -235,15 +236,10 @@ export class MessageReader {
   }
 
   /** The conversation's first line at or after this time, even if it is hidden. Above all IDs if none is. */
-  firstSince(conversation: ConversationIndex, wallTimeMs: number, run?: Run): number {
+  firstSince(conversation: ConversationIndex, wallTimeMs: number): number {
     return this.#viewerIn(conversation) === null
       ? this.state.nextMessage
-      : firstLineSince(this.state, conversation, wallTimeMs, run);
-  }
-
-  /** The time of a line in one of the account's conversations, even if it is hidden. No reply may show it. */
-  timeOf(id: MessageId): number | undefined {
-    return this.link(id) && this.state.messages.line(id)?.wallTimeMs;
+      : firstLineSince(this.state, conversation, wallTimeMs);
   }
 
   /** Loads lines from the disk, so that reading them does not block. Does not yield if they are in memory. */
@@ -256,14 +252,10 @@ export class MessageReader {
     return loadWithParents(this.state, ids);
   }
 
-  /**
-   * Takes the next IDs from `descending`, and loads the readable texts among them that may contain the word.
-   * Returns null if all messages are in memory.
-   */
-  *shortlist(descending: Iterator<MessageId>, word: string): Pausing<Shortlist | null> {
-    const { cold } = this.state.messages;
-    if (cold.isEmpty) return null;
-    return yield* cold.shortlist(descending, word, (id, origin) => this.mayRead(id, origin));
+  /** Begins a search for the readable and covered texts that may have one of these clues. */
+  searchSlabs(clues: readonly Clue[], isCovered: (candidate: Candidate) => boolean): Pausing<SlabSearch> {
+    const isWanted = (it: Candidate): boolean => isCovered(it) && this.mayRead(it.id, it);
+    return this.state.messages.cold.search({ clues, isWanted, turn: this.turn });
   }
 
   #dropStaleCaches(): void {

@@ -38,6 +38,8 @@ export interface QueryContext<Views = GuestSafeViews> {
   readonly readable: (line: Line) => Line;
   /** Whether the request is about to time out. An answer that can be continued then returns what it has. */
   readonly isLate: () => boolean;
+  /** Whether a program's next request waits for this one. */
+  readonly delaysNext?: () => boolean;
   /** Whether this user's notifications are paused now, by the node's clock. */
   readonly isPaused?: (name: string) => boolean;
   /** Turns presence updates for the connection on or off. */

@@ -1,25 +1,32 @@
 /*
- * Searches messages by scanning history, highest ID first. There is no search index. A "line" is one item of
- * history, and a `Refusal` is a string that names why the account gets no result. `search-by-time.ts` uses
- * the same matching in another order.
+ * Searches messages, by descending ID (`search`) or by descending time (`find`).
+ *
+ * Messages are stored in blocks called slabs, and each slab knows the range of its IDs and times. A search
+ * takes the slabs in the order of their newest lines. It asks each for its candidates, and has the `Matcher`
+ * check those. The "frontier" is the newest line of the slabs that are left. A match above it is "settled",
+ * and only settled matches are returned.
+ *
+ * A page ends when it is full, or when its slabs have cost too much. That cost does not depend on what any
+ * text says, so neither does the cursor. A line's time and ID never change, so no page skips or repeats a
+ * match, whatever is written, imported or removed between them.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import { countEntries } from '../../base/work.ts';
+import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
-import type { Shortlist } from '../state/messages/cold-messages.ts';
-import { FLAG } from '../state/messages/message-codec.ts';
-import { findKnown } from '../state/guests.ts';
+import type { SlabRange } from '../state/messages/message-slab.ts';
+import type { Candidate } from '../state/messages/search-texts.ts';
+import type { SearchedSlab, SlabSearch } from '../state/messages/slab-search.ts';
 import type { Refusal } from '../state/result.ts';
-import { countCopy, countEntries } from '../../base/work.ts';
-import { containsLink } from '../text/has-link.ts';
-import { HAS_FILE, searchableText, type SearchTerms } from '../text/search-terms.ts';
-import { messageAround, partsOf } from '../text/whole-message.ts';
+import { MAX_CARRIED_FILES } from '../text/file-address.ts';
+import type { SearchTerms } from '../text/search-terms.ts';
+import { isOlder, type TimePosition } from '../text/time-position.ts';
 import type { Line } from './conversation-types.ts';
-import { mergeConversationIds, takeIds, type Span } from './merge-line-ids.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
+import { buildHeap, takeLowest } from './min-heap.ts';
 import { accessByName } from './room-views.ts';
-import { runsOf, type Run } from '../state/time-runs.ts';
+import { Matcher } from './search-matcher.ts';
 
 export interface SearchQuery {
   readonly terms: SearchTerms;
@@ -29,6 +36,8 @@ export interface SearchQuery {
   readonly below: number;
   /** Returns true if the scan should stop early and return its cursor. */
   readonly isLate?: () => boolean;
+  /** Returns true if another request waits for this one, such as a message that was sent meanwhile. */
+  readonly delaysNext?: (() => boolean) | undefined;
 }
 
 export interface SearchPage {
@@ -37,257 +46,250 @@ export interface SearchPage {
   readonly below: number;
 }
 
-/** Towards the limit of a scan, searching this many visible characters for one word counts as one line. */
-const CHARACTERS_PER_LINE = 200;
-/** Parsing a text for links is slower, so fewer characters count as one line, and as one unit of work. */
-const PARSED_PER_LINE = 20;
-const PARSED_PER_UNIT = 4;
+export interface TimeSearchQuery extends Omit<SearchQuery, 'below'> {
+  /** Whether a message must have a link. */
+  readonly hasLink: boolean;
+  /** Only lines before this position; null for all. */
+  readonly before: TimePosition | null;
+}
+
+export interface TimeSearchPage {
+  readonly found: readonly Line[];
+  /** The `before` of the next page; null after the last one. */
+  readonly next: TimePosition | null;
+}
+
+/**
+ * The lines of a message with files are at most this far apart, in IDs and in milliseconds. A candidate may
+ * be one of them, and the result another.
+ */
+const SPREAD = MAX_CARRIED_FILES;
+/** For one slab, at most this many conversations are asked whether they have a line in it. */
+const MAX_ASKED = 128;
+/** A page that ends early tries this many lines as its cursor. */
+const MAX_CURSOR_TRIES = 16;
+
+/** The two orders. By ID, all lines count as written at one time, so that their IDs decide. */
+const ORDERS = {
+  id: {
+    keyOf: ({ id }: TimePosition): number => id,
+    positionOf: ({ id }: TimePosition): TimePosition => ({ wallTimeMs: 0, id }),
+  },
+  time: {
+    keyOf: ({ wallTimeMs }: TimePosition): number => wallTimeMs,
+    positionOf: (line: TimePosition): TimePosition => line,
+  },
+};
+type Order = (typeof ORDERS)[keyof typeof ORDERS];
+
+/** Finds one page of the messages that match all terms, highest ID first. */
+export function* searchPage(reader: MessageReader, query: SearchQuery): Pausing<SearchPage | Refusal> {
+  const before = { wallTimeMs: 0, id: query.below };
+  const page = yield* scan(reader, { ...query, hasLink: false, before }, ORDERS.id);
+  return typeof page === 'string' ? page : { found: page.found, below: page.next?.id ?? SCAN_COMPLETE };
+}
 
 /** Finds one page of the messages that match all terms, newest first. */
-export function* searchPage(reader: MessageReader, query: SearchQuery): Pausing<SearchPage | Refusal> {
-  const { terms, conversation, below } = query;
-  const access = conversation === null ? null : accessByName(reader, conversation);
-  if (typeof access === 'string') return access;
-  const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
+export const searchByTime = (
+  reader: MessageReader,
+  query: TimeSearchQuery,
+): Pausing<TimeSearchPage | Refusal> => scan(reader, query, ORDERS.time);
 
-  const descending = yield* linesToSearch(reader, indexes, terms, below);
-  const scan = new PageScan(reader, query);
-  for (;;) {
-    const cursor = yield* scan.step(descending);
-    if (cursor !== null) return { found: scan.found, below: cursor };
-    while (reader.turn.isOver()) yield;
-  }
+function* scan(
+  reader: MessageReader,
+  query: TimeSearchQuery,
+  order: Order,
+): Pausing<TimeSearchPage | Refusal> {
+  const access = query.conversation === null ? null : accessByName(reader, query.conversation);
+  if (typeof access === 'string') return access;
+
+  // The list may change during a yield, so it is copied.
+  const only = access?.conversation.index ?? null;
+  const conversations = only === null ? (yield* reader.conversations()).slice() : [only];
+  return yield* new Scan(reader, query, order, { conversations, only }).page();
 }
 
-/** Collects one page of matches. The page ends when it is full, or when the scan has cost too much. */
-class PageScan {
-  readonly found: Line[] = [];
-  readonly #reader: MessageReader;
-  readonly #query: SearchQuery;
-  readonly #matcher: Matcher;
+interface Scope {
+  readonly conversations: readonly ConversationIndex[];
+  /** The conversation that the query names, if any. */
+  readonly only: ConversationIndex | null;
+}
 
-  constructor(reader: MessageReader, query: SearchQuery) {
+/** Collects one page of matches. */
+class Scan {
+  readonly #reader: MessageReader;
+  readonly #query: TimeSearchQuery;
+  readonly #order: Order;
+  readonly #conversations: readonly ConversationIndex[];
+  readonly #only: ConversationIndex | null;
+  readonly #matcher: Matcher;
+  /** The newest matches so far, newest first. One more than a page holds shows that there is another page. */
+  readonly #matches: Line[] = [];
+  /** A line from each of the last slabs that were searched. One of them can become the cursor. */
+  readonly #passedLines: MessageId[] = [];
+  /** The position in `#conversations` of the one to ask next. */
+  #asked = 0;
+
+  constructor(reader: MessageReader, query: TimeSearchQuery, order: Order, { conversations, only }: Scope) {
     this.#reader = reader;
     this.#query = query;
-    this.#matcher = new Matcher(reader, query.terms);
+    this.#order = order;
+    this.#conversations = conversations;
+    this.#matcher = new Matcher(reader, query.terms, query);
+    this.#only = only;
   }
 
-  /** Checks the next batch of lines. Returns the cursor if the page ends, or null if the scan goes on. */
-  *step(descending: Iterator<MessageId>): Pausing<number | null> {
-    const matcher = this.#matcher;
-    const { ids, downTo } = yield* nextCandidates(this.#reader, descending, matcher.keyWord);
-    // The search may stop only after `searchStep` more lines, so that each request makes progress.
-    const stepEnd = matcher.scannedLines + budgets.searchStep;
+  *page(): Pausing<TimeSearchPage> {
+    const { turn } = this.#reader;
+    const isCovered = (it: Candidate): boolean =>
+      (this.#only === null || it.conversation === this.#only) && this.#mayCover(it, it);
+    const search = yield* this.#reader.searchSlabs(this.#matcher.clues(this.#only), isCovered);
+    const slabs = yield* this.#newestFirst(search);
 
-    for (const id of ids) {
-      while (this.#reader.turn.isOver()) yield;
-      const text = matcher.textOf(id);
-      const hasKeyWord = text !== null && text.includes(matcher.keyWord);
-      const line = hasKeyWord ? yield* matcher.match(id, text) : null;
+    let cost = 0;
+    for (let top = takeLowest(slabs); top !== undefined; top = takeLowest(slabs)) {
+      while (turn.isOver()) yield;
+      const frontier = SPREAD - top.next;
+      if (this.#isFullAbove(frontier)) break;
 
-      if (line !== null) {
-        // One match more than a page holds shows that there is another page.
-        if (this.found.length === budgets.foundLines) return this.#oldestFoundId();
-        this.found.push(line);
-      }
+      const page = this.#shouldStop(cost) ? yield* this.#pageAbove(frontier) : null;
+      if (page !== null) return page;
 
-      if (matcher.scannedLines >= stepEnd && this.#shouldStop()) return id;
+      if (!(yield* this.#mayHaveLinesIn(top.slab.range))) continue;
+      yield* this.#check(yield* search.candidatesIn(top.slab));
+      cost += top.slab.cost;
     }
 
-    // A batch with few candidates still counts as `searchStep` lines, because many were skipped to find them.
-    matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
-    return downTo === SCAN_COMPLETE || this.#shouldStop() ? downTo : null;
+    const found = this.#matches.slice(0, budgets.foundLines);
+    return { found, next: found.length < this.#matches.length ? (found.at(-1) ?? null) : null };
   }
 
-  #oldestFoundId(): number {
-    return this.found.at(-1)?.id ?? SCAN_COMPLETE;
+  #shouldStop(cost: number): boolean {
+    const { isLate, delaysNext } = this.#query;
+    const budget = delaysNext?.() === true ? budgets.hurriedBytes : budgets.searchedBytes;
+    return cost >= budget || isLate?.() === true;
   }
 
-  #shouldStop(): boolean {
-    const { isLate } = this.#query;
-    return this.#matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;
-  }
-}
+  /** A heap of the slabs that the query's cursor and dates cover. */
+  *#newestFirst(search: SlabSearch): Pausing<{ readonly next: number; readonly slab: SearchedSlab }[]> {
+    const { turn } = this.#reader;
+    const slabs = [];
+    for (const slab of search.slabs()) {
+      while (turn.isOver()) yield;
+      countEntries(1);
+      const { lowest, highest } = slab.range;
+      if (this.#mayCover(lowest, highest)) slabs.push({ next: -this.#order.keyOf(highest), slab });
+    }
 
-/** Merges the IDs of the lines that the search covers in these conversations, newest first. */
-function* linesToSearch(
-  reader: MessageReader,
-  indexes: readonly ConversationIndex[],
-  terms: SearchTerms,
-  below: number,
-): Pausing<Iterator<MessageId>> {
-  // A span with dates may need the disk, so all spans are found before the merge. The list may change during
-  // a yield, so it is copied.
-  const spans = new Map<ConversationIndex, Span>();
-  for (const index of indexes.slice()) {
-    for (const run of runsOf(reader.state, index)) {
+    yield* buildHeap(slabs, turn);
+    return slabs;
+  }
+
+  /** Whether the query may cover a message that has a line within these IDs and times. */
+  #mayCover(lowest: TimePosition, highest: TimePosition): boolean {
+    const { terms, before } = this.#query;
+    const { keyOf } = this.#order;
+    const isInPeriod =
+      highest.wallTimeMs + SPREAD >= terms.sinceMs && lowest.wallTimeMs - SPREAD < terms.untilMs;
+    return isInPeriod && (before === null || keyOf(lowest) - SPREAD <= keyOf(before));
+  }
+
+  /** False if none of the searched conversations has a readable line with an ID in this range. */
+  *#mayHaveLinesIn(range: SlabRange): Pausing<boolean> {
+    const { length } = this.#conversations;
+
+    // The conversation that had a line in the last slab is asked first, because it usually has one here too.
+    for (let tries = Math.min(length, MAX_ASKED); tries > 0; tries -= 1) {
+      while (this.#reader.turn.isOver()) yield;
+      const id = this.#lastLineIn(range, this.#conversations[this.#asked]);
+      if (id !== NO_MESSAGE) {
+        if (this.#passedLines.push(id) > MAX_CURSOR_TRIES) this.#passedLines.shift();
+        return true;
+      }
+      this.#asked = (this.#asked + 1) % length;
+    }
+    return length > MAX_ASKED;
+  }
+
+  #lastLineIn({ lowest, highest }: SlabRange, conversation: ConversationIndex | undefined): MessageIdOrNone {
+    countEntries(1);
+    const access = conversation === undefined ? null : this.#reader.accessTo(conversation);
+    if (access === null) return NO_MESSAGE;
+
+    const [id] = this.#reader.state.conversations.lines
+      .of(access.conversation.index)
+      .before(highest.id + 1, 1);
+    return id !== undefined && id >= Math.max(lowest.id, access.readsFrom) ? id : NO_MESSAGE;
+  }
+
+  /** Checks a slab's candidates, newest first, until the rest are too old for this page. */
+  *#check(ofSlab: readonly Candidate[]): Pausing<void> {
+    const reader = this.#reader;
+    const candidates: { readonly next: number; readonly candidate: Candidate }[] = [];
+    for (const candidate of ofSlab) {
       while (reader.turn.isOver()) yield;
       countEntries(1);
-      const span = yield* readWithoutBlocking(reader.state, () =>
-        spanToSearch(reader, index, run, terms, below),
-      );
-      // One span covers those of all runs. The `Matcher` rejects the lines between them by their times.
-      if (span !== null)
-        spans.set(index, { first: spans.get(index)?.first ?? span.first, below: span.below });
+      candidates.push({ next: -this.#order.keyOf(candidate), candidate });
+    }
+    yield* buildHeap(candidates, reader.turn);
+
+    while (candidates[0] !== undefined && !this.#isFullAbove(SPREAD - candidates[0].next)) {
+      // A batch is about as large as the page's remaining space, because each line may cost a read.
+      const size = Math.min(candidates.length, budgets.foundLines + SPREAD - this.#matches.length);
+      const batch = Array.from({ length: size }, () => takeLowest(candidates)?.candidate ?? []).flat();
+      yield* reader.load(batch.map(({ id }) => id));
+
+      for (const { id, conversation } of batch) {
+        while (reader.turn.isOver()) yield;
+        const line = yield* this.#matcher.match(id);
+        // A message that waits for its recipient is still stored after it has left the history.
+        if (line !== null && reader.state.conversations.lines.of(conversation).has(line.id)) this.#add(line);
+      }
     }
   }
 
-  return yield* mergeConversationIds(reader, indexes, 'before', (it) => spans.get(it) ?? null);
-}
+  /** Inserts a match in order, and keeps only one more than a page. */
+  #add(line: Line): void {
+    const matches = this.#matches;
+    if (!this.#isBeforeCursor(line)) return;
+    countEntries(1 + matches.length / SPREAD);
 
-/** The lines of one run of a conversation that the reader may read and the query covers; null if none. */
-export function spanToSearch(
-  reader: MessageReader,
-  index: ConversationIndex,
-  run: Run,
-  { sinceMs, untilMs }: SearchTerms,
-  below: number,
-): Span | null {
-  const access = reader.accessTo(index);
-  if (access === null) return null;
-
-  const span = {
-    first: Math.max(access.readsFrom, sinceMs === 0 ? run.first : reader.firstSince(index, sinceMs, run)),
-    below: Math.min(below, untilMs === Infinity ? run.below : reader.firstSince(index, untilMs, run)),
-  };
-  return span.first < span.below ? span : null;
-}
-
-/** Takes the next lines to check. Those on disk are preselected by one word, and loaded. */
-export function* nextCandidates(
-  reader: MessageReader,
-  descending: Iterator<MessageId>,
-  word: string,
-): Pausing<Shortlist> {
-  const shortlist = yield* reader.shortlist(descending, word);
-  if (shortlist !== null) return shortlist;
-
-  // All messages are in memory, so each is checked.
-  const ids = takeIds(descending, budgets.searchStep);
-  if (ids.length < budgets.searchStep) return { ids, downTo: SCAN_COMPLETE };
-  return { ids, downTo: ids.at(-1) ?? SCAN_COMPLETE };
-}
-
-/** Checks lines against the words and filters of a search. */
-export class Matcher {
-  /** How many lines were checked. Long ones count several times, but only if they are visible. */
-  scannedLines = 0;
-  /** The word that selects the lines to check. It is the longest, which is usually the rarest. */
-  readonly keyWord: string;
-  readonly #reader: MessageReader;
-  /**
-   * What a match must contain, the longest word first. A filter for files adds `HAS_FILE`, a marker that the
-   * searchable text of every line with a file has.
-   */
-  readonly #words: readonly string[];
-  /** The names after `from:`. If there are any, one of them must be the author's. */
-  readonly #from: readonly string[];
-  /**
-   * The names after `from:` that no known account has. Only these match an author whose account is gone.
-   * The user may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
-   */
-  readonly #unknownNames: readonly string[];
-  readonly #needsLink: boolean;
-  readonly #period: Pick<SearchTerms, 'sinceMs' | 'untilMs'>;
-
-  constructor(reader: MessageReader, terms: SearchTerms, { hasLink = false } = {}) {
-    const { words, from, hasFile } = terms;
-    this.#period = terms;
-    this.#needsLink = hasLink;
-    this.#reader = reader;
-    this.#words = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
-    this.keyWord = this.#words[0] ?? '';
-    this.#from = from;
-    this.#unknownNames = from.filter((name) => findKnown(reader.state, reader.account, name) === undefined);
+    const place = matches.findLastIndex((it) => this.#isOlder(line, it)) + 1;
+    if (matches[place]?.id === line.id) return;
+    matches.splice(place, 0, line);
+    matches.splice(budgets.foundLines + 1);
   }
 
-  /** Returns the searchable text of a line, if the reader may read it. */
-  textOf(id: MessageId): string | null {
-    this.scannedLines += 1;
-    const stored = this.#reader.text(id);
-    if (stored === null) return null;
-    const text = searchableText(stored);
+  #isOlder(a: TimePosition, b: TimePosition): boolean {
+    return isOlder(this.#order.positionOf(a), this.#order.positionOf(b));
+  }
 
-    const characters = Math.max(text.length, stored.length);
-    this.scannedLines += Math.floor(characters / CHARACTERS_PER_LINE);
-    countCopy(characters);
-    return text;
+  #isBeforeCursor(line: TimePosition): boolean {
+    return this.#query.before === null || this.#isOlder(line, this.#query.before);
+  }
+
+  /** Whether more than a page of matches is newer than this ID or time. */
+  #isFullAbove(key: number): boolean {
+    const extra = this.#matches[budgets.foundLines];
+    return extra !== undefined && this.#order.keyOf(extra) > key;
   }
 
   /**
-   * Returns a line that has the key word, if its message matches. A message with several files is one result,
-   * and its words may be in different lines. The result is its first line with the key word, so no cursor
-   * between its lines can repeat it.
+   * The page if the scan stops at this frontier. The cursor must be a line that the reader sees, because it
+   * shows that line's time. So this is null, and the scan goes on, while it has met only hidden lines.
    */
-  *match(id: MessageId, text: string): Pausing<Line | null> {
-    // Collect the texts of the whole message. If an earlier line has the key word, that line is the result.
-    const texts = [text];
-    const others = yield* this.#otherLines(id, text);
-    yield* this.#reader.load(others);
-    for (const other of others) {
-      while (this.#reader.turn.isOver()) yield;
-      const otherText = this.textOf(other) ?? '';
-      if (other < id && otherText.includes(this.keyWord)) return null;
-      texts.push(otherText);
-    }
-
-    // Check the other words. The first one is the key word.
-    const whole = texts.join('\n');
-    const has = (word: string): boolean => {
-      this.scannedLines += whole.length / CHARACTERS_PER_LINE;
-      countCopy(whole.length);
-      return whole.includes(word);
-    };
-    if (!this.#words.slice(1).every(has)) return null;
-    if (this.#needsLink && !(yield* this.#hasLink([id, ...others]))) return null;
-
-    const line = yield* readWithoutBlocking(this.#reader.state, () => this.#reader.line(id));
-    if (line === null) return null;
-    if (line.wallTimeMs < this.#period.sinceMs || line.wallTimeMs >= this.#period.untilMs) return null;
-
-    // Check the filter `from:`.
-    const names = line.isAuthorGone ? this.#unknownNames : this.#from;
-    const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
-    if (isFromSender) return line;
-
-    const hasFilterAsText = this.#unknownNames.some((name) => has(`from:${name}`));
-    return hasFilterAsText ? line : null;
-  }
-
-  /** Whether one of these lines has a link that the reader may read. */
-  *#hasLink(ids: readonly MessageId[]): Pausing<boolean> {
+  *#pageAbove(frontier: number): Pausing<TimeSearchPage | null> {
     const reader = this.#reader;
-    for (const id of ids) {
+    const isSettled = (line: Line): boolean => this.#order.keyOf(line) > frontier;
+    const found = this.#matches.filter(isSettled);
+
+    let next = found.at(-1) ?? null;
+    for (const id of this.#passedLines) {
       while (reader.turn.isOver()) yield;
-      const text = (yield* readWithoutBlocking(reader.state, () => reader.text(id))) ?? '';
-
-      this.scannedLines += text.length / PARSED_PER_LINE;
-      countEntries(text.length / PARSED_PER_UNIT);
-      if (containsLink(text)) return true;
+      const line = yield* readWithoutBlocking(reader.state, () => reader.line(id));
+      const isPossible = line !== null && isSettled(line) && this.#isBeforeCursor(line);
+      if (isPossible && (next === null || this.#isOlder(line, next))) next = line;
     }
-    return false;
-  }
-
-  /** The IDs of the readable lines with the other files of this line's message. */
-  *#otherLines(id: MessageId, text: string): Pausing<readonly MessageId[]> {
-    const reader = this.#reader;
-    // A line without a file is a whole message, unless an edit has removed its file.
-    if (!text.includes(HAS_FILE) && reader.head(id)?.kind !== 'edited') return [];
-
-    // A message's lines have consecutive IDs, and all but the first are `continued`. `messageAround` finds
-    // them by calling `partAt` for the neighboring IDs. It needs no texts.
-    const partAt = (at: number) => {
-      const head = reader.head(messageId(at));
-      const isContinued = ((head?.flags ?? 0) & FLAG.continued) !== 0;
-      return head && { id: messageId(at), kind: head.kind, text: '', isContinued };
-    };
-
-    return yield* readWithoutBlocking(reader.state, () => {
-      const part = partAt(id);
-      if (part === undefined) return [];
-
-      const parts = partsOf(messageAround(part, partAt));
-      return parts.flatMap((it) => (it.id === id ? [] : it.id));
-    });
+    return next && { found, next };
   }
 }

@@ -7,7 +7,7 @@ import { MAX_SETBACKS } from '../../../src/chat/state/time-runs.ts';
 import { oldestFirst, type TimePosition } from '../../../src/chat/text/time-position.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { totalOf } from '../../../src/chat/views/authored-lines.ts';
-import type { TimeSearchQuery } from '../../../src/chat/views/search-by-time.ts';
+import type { TimeSearchQuery } from '../../../src/chat/views/search-views.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
 

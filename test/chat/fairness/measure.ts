@@ -47,12 +47,10 @@ export interface Measurement extends Cost {
 /** Batches are far smaller than a chat, so that their cost is the same at N and at 10 N. */
 const SMALL_BUDGETS = {
   batchLines: 8,
-  searchStep: 16,
+  unfilteredBytes: 0,
   foundLines: 10,
   threadLines: 20,
   reactionLines: 20,
-  shortlistLines: 32,
-  shortlistPages: 32,
   indexRows: 16,
   indexCandidates: 4,
   cursorStep: 16,

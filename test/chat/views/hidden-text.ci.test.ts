@@ -9,7 +9,9 @@
  * and `restartWith` moves the messages to memory or to the history file.
  */
 
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
+import { budgets } from '../../../src/chat/state/budgets.ts';
+import { restoreBudgets } from '../privacy/small-budgets.ts';
 import { QueryChat, STORAGES, type Storage } from './query-chat.ts';
 
 const HIDDEN_LINES = 1_100;
@@ -47,10 +49,18 @@ const WAYS_TO_HIDE: Readonly<Record<string, (chat: QueryChat, text: string) => u
   },
 };
 
-const QUERIES = ['search|6543', 'search|6543 after:1970-01-01', 'search|has:file', 'activity', 'chats'];
+const QUERIES = [
+  'search|6543',
+  'find|6543',
+  'find|visible 6543',
+  'search|6543 after:1970-01-01',
+  'search|has:file',
+  'activity',
+  'chats',
+];
 
 /** Everything that eve can observe from her queries, including step counts and disk reads. */
-function observed(hide: (chat: QueryChat, text: string) => unknown, text: string, storage: Storage): unknown {
+function observed(hide: (chat: QueryChat, text: string) => unknown, text: string, storage: Storage) {
   const chat = new QueryChat(['ann', 'ben', 'eve']);
   chat.type('ann', 'create|#board|invited', 'invite|#board|ben', 'invite|#board|eve');
   chat.type('ben', 'join|#board', 'create|#hall');
@@ -90,4 +100,26 @@ describe.each(STORAGES)('queries that filter by content, with messages in %s', (
       expect.stringContaining('6543 before'),
     ]);
   });
+});
+
+// A filter saves reading a slab that lacks a word, so it changes the number of steps, but nothing else.
+describe('searches with filters and a small budget', () => {
+  afterEach(restoreBudgets);
+
+  const deleted = (chat: QueryChat, text: string): void => {
+    chat.type('eve', 'join|#board');
+    const last = chat.repeat('ann', HIDDEN_LINES, `3|#board|${text}`);
+    for (let at = 0; at < HIDDEN_LINES; at += 2)
+      chat.type('ann', `delete|${last - at}`, `edit|${last - at - 1}|hello`);
+  };
+
+  it.each(Object.entries({ ...WAYS_TO_HIDE, 'a member after a deletion or an edit': deleted }))(
+    'give the same replies and count the same reads for %s',
+    (_, hide) => {
+      Object.assign(budgets, { unfilteredBytes: 0, searchedBytes: 20_000 });
+      const repliesWith = (text: string) =>
+        observed(hide, text, 'the history file').map(({ lines, end, reads }) => ({ lines, end, reads }));
+      expect(repliesWith('6543 @eve /files/')).toEqual(repliesWith('1111 ,eve /piles/'));
+    },
+  );
 });

@@ -26,10 +26,6 @@ const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
         lastId: (index: number) => conversations[index]!.at(-1) ?? 0,
         of: (index: number) => ({
           after: (from: number, max: number) => conversations[index]!.filter((id) => id > from).slice(0, max),
-          before: (from: number, max: number) =>
-            conversations[index]!.filter((id) => id < from)
-              .toReversed()
-              .slice(0, max),
         }),
       },
     },
@@ -42,13 +38,12 @@ const search = (views: ConversationViews, account: AccountIndex, typed: string) 
 afterEach(() => void vi.restoreAllMocks());
 
 describe('query cost', () => {
-  it('mergeConversationIds yields all lines in ID order, in both directions', () => {
+  it('mergeConversationIds yields all lines in ID order', () => {
     fc.assert(
       fc.property(
         fc.array(fc.nat({ max: 20 }), { maxLength: 200 }),
         fc.nat({ max: 200 }),
-        fc.constantFrom('after' as const, 'before' as const),
-        (conversationOfLine, from, direction) => {
+        (conversationOfLine, from) => {
           // The array gives the conversation of each line, and a line's ID is its position plus one.
           const conversations = Array.from({ length: 21 }, (_, index) =>
             conversationOfLine.flatMap((conversation, at) => (conversation === index ? [at + 1] : [])),
@@ -56,15 +51,11 @@ describe('query cost', () => {
 
           const indexes = conversations.map((_, index) => index as ConversationIndex);
           const ids = conversationOfLine.map((_, at) => at + 1);
-          const expected =
-            direction === 'after'
-              ? ids.filter((id) => id > from)
-              : ids.filter((id) => id < from).toReversed();
-          const span =
-            direction === 'after' ? { first: from + 1, below: Infinity } : { first: 0, below: from };
+          const expected = ids.filter((id) => id > from);
+          const span = { first: from + 1, below: Infinity };
 
           const reader = { state: stateOf(conversations), turn: new Turn() };
-          const found = [...withoutYielding(mergeConversationIds(reader, indexes, direction, () => span))];
+          const found = [...withoutYielding(mergeConversationIds(reader, indexes, () => span))];
           expect(found).toEqual(expected);
         },
       ),
@@ -95,7 +86,6 @@ describe('query cost', () => {
 
     const stepsFor = (typed: string): number => [...search(views, account, typed)].length;
     expect(stepsFor('from:ann has:file')).toBeGreaterThanOrEqual(10);
-    // One text is then more than a step's work, and 25 of them end the page.
     expect(stepsFor(Array.from({ length: 100 }, (_, at) => `from:x${at}`).join(' '))).toBeGreaterThanOrEqual(
       12,
     );

@@ -67,9 +67,10 @@ describe('find', () => {
       chat.type('ann', 'block|bob');
       chat.import(
         '#a',
-        Array.from({ length: FLOOD_LINES }, () => 'tea'),
+        Array.from({ length: FLOOD_LINES }, () => 'tea'.padEnd(1_000)),
       );
-      Object.assign(budgets, { scannedLines: 8, searchStep: 2 });
+      chat.restartWith('the history file');
+      Object.assign(budgets, { searchedBytes: 1 });
       return chat;
     }
 
@@ -84,8 +85,9 @@ describe('find', () => {
 
   it('ends a page without matches at its budget', () => {
     const chat = new ImportedChat();
-    chat.import('#a', ['tea', ...Array.from({ length: 200 }, () => 'cake')]);
-    Object.assign(budgets, { scannedLines: 40, searchStep: 4 });
+    chat.import('#a', ['tea', ...Array.from({ length: 200 }, () => 'cake'.padEnd(200))]);
+    chat.restartWith('the history file');
+    budgets.searchedBytes = 10_000;
 
     const { ids, cursor } = chat.page('find|tea');
     expect(ids).toEqual([]);
@@ -190,10 +192,8 @@ describe.each(STORAGES)('find, with messages in %s', (storage) => {
       isLate: fc.boolean(),
       sizes: fc.record({
         foundLines: fc.integer({ min: 1, max: 5 }),
-        scannedLines: fc.constantFrom(1, 10, 40, 100_000),
-        searchStep: fc.constantFrom(1, 3, 1_000),
-        shortlistLines: fc.constantFrom(2, 8_000),
-        readsPerSearchTexts: fc.constantFrom(1, 16),
+        searchedBytes: fc.constantFrom(1, 10_000, 2 ** 28),
+        unfilteredBytes: fc.constantFrom(0, 2 ** 24),
         turn: fc.constantFrom(8, 4_096),
       }),
     });

@@ -3,7 +3,7 @@
  * file's address, as in `/files/ID/name.png?bytes=300&type=image/png`. A search matches the caption and the
  * file names, but not the rest of an address.
  *
- * `QueryChat` is one state machine. `type` applies protocol lines as a user, and returns the newest message
+ * `FileChat` is one state machine. `type` applies protocol lines as a user, and returns the newest message
  * ID. `restartWith` reloads the chat with its messages in memory or in a history file. Messages are stored in
  * blocks called slabs, and only full ones move to the file.
  */
@@ -12,53 +12,10 @@ import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
-import { textWithFile } from '../../../src/chat/text/file-address.ts';
 import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
 import { randomRuns } from '../../support/test-depth.ts';
-import { withTicket } from '../../support/with-ticket.ts';
-import { QueryChat, STORAGES } from './query-chat.ts';
-import { searchAll } from './search-all.ts';
-
-/** Ann and bob are in #hall. */
-class FileChat extends QueryChat {
-  #fileCount = 0;
-
-  constructor() {
-    super(['ann', 'bob']);
-    this.type('ann', 'create|#hall');
-    this.type('bob', 'join|#hall');
-  }
-
-  /** Sends a message with these files as ann, and returns the ID of its first line. */
-  post(caption: string, names: readonly string[]): number {
-    if (names.length === 0) return this.type('ann', `3|#hall|${caption || 'nothing'}`);
-
-    const parts = names.map((name, at) => {
-      this.#fileCount += 1;
-      const id = `6085${`${this.#fileCount}`.padStart(28, 'a')}`;
-      const file = { id, name, type: 'image/png', bytes: 300 };
-      const address = { ...file, width: 8, height: 6, isGone: false };
-      return { text: textWithFile(at === 0 ? caption : '', address), file: { ...file, checksum: 'ff' } };
-    });
-
-    const body = { kind: 'files', target: { kind: 'conversation', to: '#hall' }, parts } as const;
-    const result = this.do('ann', withTicket(this.chat.machine, this.connectionOf('ann'), body));
-    if (result.kind === 'refused') throw new Error(JSON.stringify(result));
-    return this.views.last - names.length + 1;
-  }
-
-  /** Posts enough to move everything before it into full slabs. */
-  pad(): this {
-    this.repeat('bob', 20, `3|#hall|${'-'.repeat(500)}`);
-    return this;
-  }
-
-  /** Searches as bob, and returns the IDs of the lines found, newest first. */
-  find(typed: string): readonly number[] {
-    const finish = this.disk.finish.bind(this.disk);
-    return searchAll(this.views, this.account('bob'), typed, { finish }).map(({ id }) => id);
-  }
-}
+import { FileChat } from './file-chat.ts';
+import { STORAGES } from './query-chat.ts';
 
 const CAPTIONS = ['', 'our dog', 'Größe', 'dog and cat', 'plan 2026'];
 const NAMES = ['dog.png', 'März 2026.png', '猫.png', 'route.png', 'cat 50%.png'];
@@ -102,7 +59,7 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
   });
 
   it('finds each message once whose caption and file names have all words, at any page size', () => {
-    // `budgets` is global. It sets the size of a page of results, and how much a search does in one step.
+    // `budgets` is global. It sets the size of a page of results, and how much a search does in one request.
     const before = { ...budgets };
     onTestFinished(() => void Object.assign(budgets, before));
 
@@ -125,9 +82,8 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
           chat.pad().restartWith(storage);
           Object.assign(budgets, {
             foundLines: page,
-            searchStep: step,
-            scannedLines: step,
-            readsPerSearchTexts: step,
+            searchedBytes: 4_000 * step,
+            unfilteredBytes: 0,
           });
 
           for (const { words, hasFile } of queries) {

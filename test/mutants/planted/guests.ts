@@ -17,7 +17,7 @@ export const guestBugs: readonly Mutant[] = [
     name: 'leak-guest-searches-from-stranger',
     origin: plantedByUs,
     breaks: 'A search for `from:name` finds that text only if no account has the name, even a stranger.',
-    file: 'src/chat/views/search-views.ts',
+    file: 'src/chat/views/search-matcher.ts',
     find: 'findKnown(reader.state, reader.account, name)',
     replace: 'findKnown(reader.state, 0, name)',
     heldBy,

@@ -3,13 +3,13 @@ import { shippedBy, type Mutant } from '../mutant.ts';
 /** Planted bugs that let content reach a user who may not read it, often by a single bit. */
 export const privacyBugs: readonly Mutant[] = [
   {
-    name: 'leak-search-shortlist-before-rights',
+    name: 'leak-search-counts-hidden-matches',
     origin: shippedBy('Conclave', '0.6.0'),
-    breaks: 'A search of the history file counts hidden matches, so its cursor shows what they contain.',
-    file: 'src/chat/state/messages/cold-messages.ts',
-    find: 'return origin !== undefined && mayRead(id, origin);',
-    replace: 'return origin !== undefined;',
-    heldBy: 'test/chat/privacy/privacy.ci.test.ts',
+    breaks: 'A search counts the slabs that have hidden matches, so its cursor shows what they contain.',
+    file: 'src/chat/state/messages/slab-search.ts',
+    find: '(slab.searchTexts === undefined ? UNPREPARED_COST : 1);',
+    replace: 'Number(this.#probes.some((it) => this.#passes(it, slab)));',
+    heldBy: 'test/chat/views/hidden-text.ci.test.ts',
   },
   {
     name: 'leak-file-to-former-member',

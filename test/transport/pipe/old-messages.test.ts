@@ -6,9 +6,11 @@
  * gives a cursor to continue from.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { budgets } from '../../../src/chat/state/budgets.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
+import { restoreBudgets } from '../../chat/privacy/small-budgets.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
@@ -110,6 +112,26 @@ describe('queries on messages in the history file', () => {
       history.raw.settle();
     }
     expect(ann.read().at(-1)).toMatch(/^#q\|ok\|more\|\d+$/);
+  });
+
+  it.each(['search', 'find'])('%s ends its page early for a message that is sent meanwhile', (verb) => {
+    onTestFinished(restoreBudgets);
+    budgets.hurriedBytes = 1;
+    const { chat, finish } = chatWithOldMessages();
+    const ann = chat.connect();
+    ann.send('0|ann123');
+
+    const repliesTo = (...lines: readonly string[]): readonly string[] => {
+      for (const line of lines) expect(ann.send(line)).toEqual([]);
+      finish();
+      return ann.read();
+    };
+    expect(repliesTo(`#1|${verb}|nowhere`)).toEqual(['#1|ok|end']);
+    expect(repliesTo(`#2|${verb}|nowhere`, '#3|3|#tea|hello')).toEqual([
+      expect.stringMatching(/^#2\|ok\|more\|/),
+      expect.stringMatching(/^#3\|\+\|id=/),
+      '#3|ok|[sent to #tea]',
+    ]);
   });
 });
 

@@ -29,7 +29,7 @@ export const find = defineQuery('find', {
   help: 'search by time, also in imported history, and with has:link',
   slashCommand: null,
   *answer(ctx, { terms, hasLink, conversation, before }) {
-    const query = { terms, hasLink, conversation, before, isLate: ctx.isLate };
+    const query = { terms, hasLink, conversation, before, isLate: ctx.isLate, delaysNext: ctx.delaysNext };
     const page = yield* ctx.views.searchByTime(ctx.account, query, ctx.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
 

@@ -37,9 +37,8 @@ export const search = defineQuery('search', {
     helpPage: 'talk',
   },
   *answer(ctx, { terms, conversation, below }) {
-    // A search that is about to time out (`isLate`) ends its page early. It covers the account's own
-    // conversations, and with the `scope` of a preview also open rooms.
-    const query = { terms, conversation, below, isLate: ctx.isLate };
+    // A search covers the account's own conversations, and with the `scope` of a preview also open rooms.
+    const query = { terms, conversation, below, isLate: ctx.isLate, delaysNext: ctx.delaysNext };
     const page = yield* ctx.views.search(ctx.account, query, ctx.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
 

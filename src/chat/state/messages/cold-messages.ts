@@ -5,20 +5,21 @@
  * is done.
  *
  * A "view" is a read-only function of the state. A slab's "search texts" are its texts, normalized and
- * concatenated for fast scanning. A "shortlist" is the messages of a range that may match a search. The index
- * gives each message's "location", one number that holds its slab and its offset there.
+ * concatenated for fast scanning. The index gives each message's "location", one number that holds its slab
+ * and its offset there.
  */
 
+import { meterFor } from '../../../base/caches.ts';
 import { PendingReads, type ColdStore, type Pausing } from '../../../base/cold-store.ts';
-import { countCopy } from '../../../base/work.ts';
+import { MIB } from '../../../base/units.ts';
+import { asBytes } from '../../bytes/byte-writer.ts';
 import type { MessageId } from '../../ids.ts';
-import { SCAN_COMPLETE, budgets } from '../budgets.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
-import type { MayRead, TextOrigin } from './message-codec.ts';
 import type { MessageHeap } from './message-heap.ts';
 import { offsetOf, slabOf, type MessageIndex } from './message-index.ts';
-import type { MessageSlab } from './message-slab.ts';
-import { messagesWith } from './search-texts.ts';
+import type { MessageSlab, SearchTexts } from './message-slab.ts';
+import { filterBytes } from './slab-filter.ts';
+import { beginSearch, type SlabQuery, type SlabSearch } from './slab-search.ts';
 
 /**
  * `read` aborts its view at each page that is not cached, loads that page, and runs the view again from the
@@ -31,13 +32,12 @@ const MAX_ATTEMPTS = 256;
  */
 const MAX_HITS = 10_000;
 
-/** The lines of a range that may match a search. */
-export interface Shortlist {
-  /** Descending. */
-  readonly ids: readonly MessageId[];
-  /** The lowest ID of the range; `SCAN_COMPLETE` if there are no lines below it. */
-  readonly downTo: number;
-}
+/** The bound of all filters and of the search texts in memory. Searches read a slab that gets no filter. */
+const MAX_SEARCH_BYTES = 256 * MIB;
+/** Normalizing can make a text 11 times as long. In memory, search texts may be this many times their slab. */
+const MAX_EXPANSION = 1.5;
+/** The objects around a filter. */
+const FILTER_OVERHEAD_BYTES = 600;
 
 /**
  * Computes `searchTextsOf` for the bytes of a slab, usually in another thread. Calls back with null if that
@@ -45,42 +45,18 @@ export interface Shortlist {
  */
 export type PrepareSearch = (slab: Uint8Array, done: (searchTexts: Uint8Array | null) => void) => void;
 
-/** The lines of a shortlist that are in one cold slab. */
-interface SlabLines {
-  count: number;
-  /** The messages that contain the word, by their offsets; null if they are not known. */
-  matches: ReadonlyMap<number, TextOrigin> | null;
-}
+const inMemory = (texts: Uint8Array): SearchTexts['bytes'] => ({
+  readAll: (done) => done(texts),
+  readAllSync: () => texts,
+  retain: () => undefined,
+});
 
-/** The range of lines from which a shortlist is chosen. */
-interface LineRange {
-  readonly candidates: readonly MessageId[];
-  readonly downTo: number;
-  /** The cold slabs that these lines are in. */
-  readonly slabs: ReadonlyMap<MessageSlab, SlabLines>;
-}
-
-const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
-  slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
-
-/**
- * Starts to scan the search texts of each slab that has at least `budgets.readsPerSearchTexts` of the range's
- * lines. From that number on, one scan is cheaper than reading each line. The slabs' `matches` are set once
- * the returned reads are done.
- */
-function findMatches(slabs: LineRange['slabs'], word: string): PendingReads {
-  const pending = new PendingReads();
-  for (const [{ searchTexts }, lines] of slabs) {
-    if (word === '' || lines.count < budgets.readsPerSearchTexts || !searchTexts) continue;
-
-    const finish = pending.add();
-    searchTexts.readAll((bytes) => {
-      countCopy(bytes.length);
-      lines.matches = messagesWith(word, bytes);
-      finish();
-    });
-  }
-  return pending;
+/** An upper estimate of the memory that a slab has for searches. It does not depend on what texts say. */
+function searchBytesOf(slab: MessageSlab | undefined): number {
+  if (slab === undefined || slab.searchTexts === undefined) return 0;
+  const texts = slab.cold === null ? MAX_EXPANSION * slab.usedBytes : 0;
+  const filter = slab.searchTexts?.filter === null ? 0 : filterBytes(slab.usedBytes) + FILTER_OVERHEAD_BYTES;
+  return Math.ceil(texts + filter);
 }
 
 /**
@@ -91,11 +67,13 @@ export class ColdMessages {
   readonly #index: MessageIndex;
   readonly #heap: MessageHeap;
   readonly #store: ColdStore | null;
+  readonly #searchMeter: { bytes: number };
 
   constructor(index: MessageIndex, heap: MessageHeap, store: ColdStore | null) {
     this.#index = index;
     this.#heap = heap;
     this.#store = store;
+    this.#searchMeter = store === null ? { bytes: 0 } : meterFor(this, 'search filters', MAX_SEARCH_BYTES);
   }
 
   /** Whether all messages are in memory. */
@@ -103,9 +81,9 @@ export class ColdMessages {
     return !this.#heap.hasColdSlabs;
   }
 
-  /** The bytes of the cold slabs whose search texts are still to be prepared. */
+  /** The bytes of the full slabs whose search texts are still to be prepared. */
   get unpreparedBytes(): number {
-    return this.#heap.slabs.reduce((sum, it) => sum + (isUnprepared(it) ? it.usedBytes : 0), 0);
+    return this.#heap.slabs.reduce((sum, it) => sum + (this.#isUnprepared(it) ? it.usedBytes : 0), 0);
   }
 
   /** Loads up to a few hundred messages into the cache. Does not yield if they are in memory. */
@@ -147,81 +125,48 @@ export class ColdMessages {
     return view();
   }
 
-  /**
-   * Takes the next lines (message IDs) from `descending`, drops those that certainly lack the word, and loads
-   * the others. Whether a line stays never depends on a text that fails `mayRead`, so a search reveals
-   * nothing about such texts.
-   * @param word normalized by `foldForSearch`; empty to keep all lines.
-   */
-  *shortlist(descending: Iterator<MessageId>, word: string, mayRead: MayRead): Pausing<Shortlist> {
-    const { candidates, downTo, slabs } = this.#takeRange(descending);
-    yield findMatches(slabs, word);
-
-    const ids = candidates.filter((id) => this.#mayMatch(id, slabs, mayRead));
-    yield* this.load(ids);
-    return { ids, downTo };
+  /** Begins a search of the slabs as they are now. */
+  search(query: SlabQuery): Pausing<SlabSearch> {
+    return beginSearch(this.#index, this.#heap, query);
   }
 
   /**
-   * Takes lines until there are too many, or reading them would take too many pages from the disk. Also
-   * counts them per cold slab.
-   */
-  #takeRange(descending: Iterator<MessageId>): LineRange {
-    const candidates: MessageId[] = [];
-    const slabs = new Map<MessageSlab, SlabLines>();
-    let pages = 0;
-
-    for (let next = descending.next(); next.done !== true; next = descending.next()) {
-      const id = next.value;
-      candidates.push(id);
-
-      const slab = this.#heap.at(slabOf(this.#index.find(id)));
-      if (slab !== undefined && slab.cold !== null) {
-        let lines = slabs.get(slab);
-        if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
-        lines.count += 1;
-
-        // Estimate the disk reads. A line that is read by itself costs about one page. Once a slab has
-        // `readsPerSearchTexts` lines, `findMatches` usually scans its search texts instead, which costs
-        // about as much as that many pages. So further lines of the slab add nothing.
-        if (lines.count <= budgets.readsPerSearchTexts) pages += 1;
-      }
-
-      const isFull = candidates.length >= budgets.shortlistLines || pages > budgets.shortlistPages;
-      if (isFull) return { candidates, downTo: id, slabs };
-    }
-
-    return { candidates, downTo: SCAN_COMPLETE, slabs };
-  }
-
-  /** False if the line is gone, or if its slab's search texts show that it lacks the word or is hidden. */
-  #mayMatch(id: MessageId, slabs: LineRange['slabs'], mayRead: MayRead): boolean {
-    const location = this.#index.find(id);
-    const slab = this.#heap.at(slabOf(location));
-
-    // Nothing is known about a line whose slab was not scanned, so it stays. That includes a line that was
-    // edited or moved during the scan, because it is in another slab now.
-    const matches = slab && slabs.get(slab)?.matches;
-    if (!matches) return slab !== undefined;
-
-    const origin = matches.get(offsetOf(location));
-    return origin !== undefined && mayRead(id, origin);
-  }
-
-  /**
-   * Prepares the search texts (`search-texts.ts`) of the newest cold slab that lacks them. Returns false, and
+   * Prepares the search texts (`search-texts.ts`) of the newest full slab that lacks them. Returns false, and
    * does not call back, if there is none.
    */
   prepareSearch(prepare: PrepareSearch, done: () => void): boolean {
-    const slab = this.#heap.slabs.findLast(isUnprepared);
+    const { slabs } = this.#heap;
+    this.#searchMeter.bytes = slabs.reduce((sum, it) => sum + searchBytesOf(it), 0);
+    const slab = slabs.findLast((it) => this.#isUnprepared(it));
     if (slab === undefined) return false;
-    slab.cold?.readAll((bytes) =>
-      prepare(bytes, (texts) => {
-        slab.searchTexts = texts === null ? null : this.#store?.put(texts);
+
+    slab.load((loaded) =>
+      prepare(asBytes(loaded.part(0, loaded.usedBytes)), (prepared) => {
+        slab.searchTexts = prepared && this.#keep(slab, prepared);
         done();
       }),
     );
     return true;
+  }
+
+  #isUnprepared(slab: MessageSlab | undefined): slab is MessageSlab {
+    return slab !== undefined && slab.searchTexts === undefined && slab !== this.#heap.at(this.#heap.newest);
+  }
+
+  /** The texts of a slab in memory stay there too, because no erasure would reach them on the disk. */
+  #keep(slab: MessageSlab, prepared: Uint8Array): SearchTexts | null {
+    const filterEnd = filterBytes(slab.usedBytes);
+    const texts = prepared.subarray(filterEnd);
+
+    if (slab.cold === null || this.#store === null) {
+      if (texts.length > MAX_EXPANSION * slab.usedBytes) return null;
+      return { filter: prepared.subarray(0, filterEnd), bytes: inMemory(texts) };
+    }
+
+    // The slabs in memory need their share of the bound. The copy lets go of the texts' memory.
+    const hasSpace = this.#searchMeter.bytes + 2 * this.#store.warmBytes < MAX_SEARCH_BYTES;
+    const filter = hasSpace ? new Uint8Array(prepared.subarray(0, filterEnd)) : null;
+    return { filter, bytes: this.#store.put(texts) };
   }
 
   /**
@@ -244,7 +189,7 @@ export class ColdMessages {
   retain(): void {
     for (const slab of this.#heap.slabs) {
       slab?.cold?.retain();
-      slab?.searchTexts?.retain();
+      slab?.searchTexts?.bytes.retain();
     }
   }
 }

@@ -99,9 +99,6 @@ export interface LineHead {
 /** Where and by whom a text was written. Together with its ID, this decides who may read it. */
 export type TextOrigin = Pick<LineHead, 'conversation' | 'sender'>;
 
-/** Whether an account may read a text. It needs no part of the stored message. */
-export type MayRead = (id: MessageId, origin: TextOrigin) => boolean;
-
 /**
  * The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, as a
  * varint. These two bytes would be a padded varint for 0, which the writer never produces.

@@ -66,6 +66,7 @@ export class MessageIndex {
   /** The page of the last added message, cached because the next one nearly always goes there too. */
   #latest: IndexPage | null = null;
   #version = 0;
+  #moves = 0;
   /**
    * For `skipGap`: how many missing pages its recent calls have skipped in a row, and the last of those
    * pages.
@@ -75,6 +76,11 @@ export class MessageIndex {
 
   get pages(): number {
     return this.#pages.size;
+  }
+
+  /** How often a message has changed its location. */
+  get moves(): number {
+    return this.#moves;
   }
 
   find(id: MessageId): MessageLocation {
@@ -106,6 +112,7 @@ export class MessageIndex {
     if (page === undefined) return;
     const mark = isWaiting(page.locations[slotOf(id)] ?? 0) ? WAITING : 0;
     page.locations[slotOf(id)] = locationOf(slab, at) + mark;
+    this.#moves += 1;
   }
 
   /** Marks a stored message as waiting or as received. */

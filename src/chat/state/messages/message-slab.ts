@@ -82,6 +82,27 @@ function factAt(view: DataView, at: number): Fact {
   return scratchFact;
 }
 
+/** The lowest and the highest ID and time of a slab's lines, including removed ones. */
+export class SlabRange {
+  readonly lowest = { id: Infinity, wallTimeMs: Infinity };
+  readonly highest = { id: -Infinity, wallTimeMs: -Infinity };
+
+  include(id: MessageId, wallTimeMs: number): void {
+    const { lowest, highest } = this;
+    if (id < lowest.id) lowest.id = id;
+    if (id > highest.id) highest.id = id;
+    if (wallTimeMs < lowest.wallTimeMs) lowest.wallTimeMs = wallTimeMs;
+    if (wallTimeMs > highest.wallTimeMs) highest.wallTimeMs = wallTimeMs;
+  }
+}
+
+/** A slab's search texts (`search-texts.ts`), which are where the slab is: in memory or on the disk. */
+export interface SearchTexts {
+  readonly bytes: Pick<ColdBytes, 'readAll' | 'readAllSync' | 'retain'>;
+  /** Null if the filters have reached their bound. */
+  readonly filter: Uint8Array | null;
+}
+
 /**
  * A large block of memory to which messages are appended, in the format of `encodeMessage`. Written bytes
  * never change, so frozen versions of the store can share them. Removed messages stay, and count as waste.
@@ -101,13 +122,13 @@ export class MessageSlab {
    * Whether a reader may still refer to `#bytes`. If so, that buffer must never be reused for another slab.
    */
   #isShared = false;
-  /**
-   * The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them
-   * failed.
-   */
-  searchTexts: ColdBytes | null | undefined;
+  /** Undefined: not prepared yet. Null: preparing them failed. */
+  searchTexts: SearchTexts | null | undefined;
+  /** Whoever calls `append` extends it. */
+  readonly range: SlabRange;
 
-  private constructor(bytes: Uint8Array, end: number, liveBytes: number) {
+  private constructor(bytes: Uint8Array, end: number, liveBytes: number, range = new SlabRange()) {
+    this.range = range;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#end = end;
@@ -160,6 +181,8 @@ export class MessageSlab {
     wallTimeMs: number,
     text: TextInPlace,
   ): FactDigest {
+    if (head !== null) this.range.include(id, wallTimeMs);
+
     const start = this.#end + HEADER_BYTES;
     let at = head === null ? start : putLineHead(this.#bytes, start, head);
     at = this.#putText(at, from);
@@ -236,6 +259,7 @@ export class MessageSlab {
     this.#cold = store.put(bytes.subarray(0, this.#end), this.#isShared ? undefined : () => onFree(bytes));
     this.#bytes = EMPTY_BYTES;
     this.#view = EMPTY_VIEW;
+    this.searchTexts = undefined;
   }
 
   /**
@@ -280,7 +304,7 @@ export class MessageSlab {
   }
 
   #copyWith(bytes: Uint8Array): MessageSlab {
-    return new MessageSlab(bytes, this.#end, this.#liveBytes);
+    return new MessageSlab(bytes, this.#end, this.#liveBytes, this.range);
   }
 
   #lengthAt(at: number): number {

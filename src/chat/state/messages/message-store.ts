@@ -11,9 +11,11 @@ import type { Message } from '../result.ts';
 import type { BytesInPlace, TextInPlace } from '../../bytes/byte-writer.ts';
 import {
   MAX_LINE_HEAD_BYTES,
+  checkMessage,
   decodeLine,
   decodeLineHead,
   decodeMessage,
+  type CheckedLine,
   type LineHead,
   type StoredLine,
 } from './message-codec.ts';
@@ -228,10 +230,13 @@ export class MessageStore {
 
   /**
    * Stores consecutive records, as `FrozenMessages.runs` returns them. Calls `accept` with each record and
-   * its fact before storing it; both must be used immediately. An error from `accept`, or an
-   * `UnreadableBytesError` for malformed records, leaves the store unusable.
+   * its fact before storing it; both must be used immediately. It returns the result of `checkMessage`. An
+   * error from `accept`, or an `UnreadableBytesError` for malformed records, leaves the store unusable.
    */
-  restoreRun(records: BytesInPlace, accept: (record: Readonly<SlabRecord>, fact: Fact) => void): void {
+  restoreRun(
+    records: BytesInPlace,
+    accept: (record: Readonly<SlabRecord>, fact: Fact) => CheckedLine | null,
+  ): void {
     const slab = this.#heap.slabFor(records.end - records.start);
     const record = newSlabRecord();
     let at = slab.usedBytes;
@@ -239,7 +244,8 @@ export class MessageStore {
 
     for (let next = at; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
-      accept(record, slab.fact(at));
+      const line = accept(record, slab.fact(at));
+      if (line) slab.range.include(record.id, line.wallTimeMs);
       this.#addToIndex(record.id, at);
     }
   }
@@ -314,6 +320,8 @@ export class MessageStore {
       // The whole record is copied, so that it keeps the hash in its header. The state's hash includes that
       // value.
       to.append(slab.part(at, next));
+      const line = checkMessage(record);
+      if (line !== null) to.range.include(id, line.wallTimeMs);
       this.#heap.discard(slabNumber, at);
     }
   }

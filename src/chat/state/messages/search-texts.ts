@@ -1,71 +1,202 @@
 /*
  * The search texts of a slab (a block of stored messages) are its texts, normalized for searching and
- * concatenated. One `indexOf` then replaces decoding and normalizing 2,000 messages.
+ * concatenated. One `indexOf` then replaces decoding and normalizing 2,000 messages. A text ends with a
+ * "mark" for each of the filters `has:file` and `has:link` that it passes, so those are found like words.
  *
- * The layout has three parts:
+ * The layout has four parts:
+ * - The slab's filter (`slab-filter.ts`), which the node takes off and keeps in memory.
  * - The number of texts, as a u32.
- * - A table with one row of four u32 for each text: the offset at which it ends within the third part, its
- *   message's offset in the slab, its conversation, and its sender.
+ * - A table with one row for each text.
  * - The texts in UTF-8.
  */
 
-import { NO_MESSAGE, accountIndex, conversationIndex } from '../../ids.ts';
-import { searchableText } from '../../text/search-terms.ts';
-import { decodeLineHead, decodeText, isText, type TextOrigin } from './message-codec.ts';
+import { NO_MESSAGE, accountIndex, conversationIndex, messageId } from '../../ids.ts';
+import type { ConversationIndex, MessageId } from '../../ids.ts';
+import { containsLink } from '../../text/has-link.ts';
+import { HAS_FILE, HAS_LINK, searchableText } from '../../text/search-terms.ts';
+import { decodeLine, isText, type LineKind, type TextOrigin } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
+import { addKey, filterBytes, hasKeys, hashOf, visitKeysOfLabel, visitKeysOfText } from './slab-filter.ts';
 
-const U32 = 4;
-const FIELDS = 4;
-/** The positions of a text's fields in its row of the table. */
-const END = 0;
-const OFFSET = 1;
-const CONVERSATION = 2;
-const SENDER = 3;
+const TABLE_AT = 4;
+/** The offsets of a row's fields. The first two are f64, the last one is a byte, and the others are u32. */
+const ID = 0;
+const TIME = 8;
+/** Where the text ends within the last part. */
+const END = 16;
+const OFFSET = 20;
+const CONVERSATION = 24;
+const SENDER = 28;
+/** The hash of the author's name, in lower case. */
+const AUTHOR = 32;
+const MAY_BE_PART = 36;
+const ROW_BYTES = 37;
+
+const MARKS = [HAS_FILE, HAS_LINK];
+/** Stands for any text, with or without a mark. */
+const NO_MARK = '';
+/** A longer word has enough grams in this many characters. */
+const MAX_PROBED_CHARACTERS = 32;
+
+/** The labels in a filter, which say that an author or a conversation has a text with this mark. */
+const byAuthor = (name: string, mark: string): string => `${mark}@${name}`;
+const inConversation = (index: ConversationIndex, mark: string): string => `${mark}#${index}`;
+
+/**
+ * Whether a line may be one of the several lines of a message with files. A line without a file is a whole
+ * message, unless an edit has removed its file. An edited notice keeps its kind.
+ */
+export const mayBePart = (kind: LineKind, searchable: string): boolean =>
+  kind !== 'text' || searchable.includes(HAS_FILE);
 
 /** Builds the search texts from the records of a slab. */
 export function searchTextsOf(slab: Uint8Array): Uint8Array {
-  const view = new DataView(slab.buffer, slab.byteOffset, slab.length);
-  const record = newSlabRecord();
-  const texts: string[] = [];
-  const fields: number[] = [];
-  let end = 0;
+  const rows = [...rowsOf(slab)];
+  const texts = rows.map(({ text }) => text).join('');
+  const filterEnd = filterBytes(slab.length);
+  const textsAt = TABLE_AT + ROW_BYTES * rows.length;
+  const all = Buffer.alloc(filterEnd + textsAt + Buffer.byteLength(texts));
 
-  for (let at = 0, next = 0; at < slab.length; at = next) {
-    next = readRecord(view, at, slab.length, record);
-    // Erased records have no ID.
-    const head = record.id === NO_MESSAGE ? null : decodeLineHead(record);
-    if (head === null || !isText(head.kind)) continue;
+  const bytes = all.subarray(filterEnd);
+  bytes.writeUInt32LE(rows.length);
+  bytes.write(texts, textsAt);
 
-    // No word contains a line break, so a match never spans two texts.
-    const text = `${searchableText(decodeText(record))}\n`;
+  const labels = new Set<string>();
+  let [row, end] = [TABLE_AT, 0];
+  for (const { line, offset, text } of rows) {
+    const author = line.from.toLowerCase();
     end += Buffer.byteLength(text);
-    texts.push(text);
-    fields.push(end, at, head.conversation, head.sender);
+    bytes.writeDoubleLE(line.id, row + ID);
+    bytes.writeDoubleLE(line.wallTimeMs, row + TIME);
+    bytes.writeUInt32LE(end, row + END);
+    bytes.writeUInt32LE(offset, row + OFFSET);
+    bytes.writeUInt32LE(line.conversation, row + CONVERSATION);
+    bytes.writeUInt32LE(line.sender, row + SENDER);
+    bytes.writeInt32LE(hashOf(author), row + AUTHOR);
+    bytes.writeUInt8(Number(mayBePart(line.kind, text)), row + MAY_BE_PART);
+    row += ROW_BYTES;
+
+    for (const mark of [NO_MARK, ...MARKS.filter((it) => text.includes(it))])
+      labels.add(mark).add(byAuthor(author, mark)).add(inConversation(line.conversation, mark));
   }
 
-  const table = [texts.length, ...fields];
-  const bytes = Buffer.alloc(U32 * table.length + end);
-  for (const [at, value] of table.entries()) bytes.writeUInt32LE(value, U32 * at);
-  bytes.write(texts.join(''), U32 * table.length);
-  return bytes;
+  const filter = all.subarray(0, filterEnd);
+  const add = (key: number): void => addKey(filter, key);
+  visitKeysOfText(texts, add);
+  for (const label of labels) visitKeysOfLabel(label, add);
+  return all;
 }
 
-/** The messages whose texts contain the word, by their offsets in the slab. The word must not be empty. */
-export function messagesWith(word: string, searchTexts: Uint8Array): ReadonlyMap<number, TextOrigin> {
-  const bytes = Buffer.from(searchTexts.buffer, searchTexts.byteOffset, searchTexts.length);
-  const texts = bytes.subarray(U32 * (1 + FIELDS * bytes.readUInt32LE(0)));
-  const needle = Buffer.from(word);
-  const matches = new Map<number, TextOrigin>();
+interface Row {
+  readonly line: NonNullable<ReturnType<typeof decodeLine>>;
+  readonly offset: number;
+  readonly text: string;
+}
 
-  // `field` reads from the table's current row. The 1 skips the number of texts in front of the table.
-  let row = 0;
-  const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * row + at));
+function* rowsOf(slab: Uint8Array): Generator<Row> {
+  const view = new DataView(slab.buffer, slab.byteOffset, slab.length);
+  const record = newSlabRecord();
 
-  // Finds the text that contains each hit, and continues behind that text.
-  for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, field(END))) {
-    while (field(END) <= hit) row += 1;
-    const conversation = conversationIndex(field(CONVERSATION));
-    matches.set(field(OFFSET), { conversation, sender: accountIndex(field(SENDER)) });
+  for (let offset = 0, next = 0; offset < slab.length; offset = next) {
+    next = readRecord(view, offset, slab.length, record);
+    // Erased records have no ID.
+    const line = record.id === NO_MESSAGE ? null : decodeLine(record.id, record);
+    if (line === null || !isText(line.kind)) continue;
+
+    // No word contains a line break, so a match never spans two texts.
+    const linkMark = containsLink(line.text) ? `${HAS_LINK}\n` : '';
+    yield { line, offset, text: `${searchableText(line.text)}\n${linkMark}` };
   }
-  return matches;
+}
+
+/** A text that may belong to a match. Only reading its message tells. */
+export interface Candidate extends TextOrigin {
+  readonly id: MessageId;
+  readonly wallTimeMs: number;
+  /** Where its record is in the slab. */
+  readonly offset: number;
+}
+
+/** What every match has. */
+export interface Clue {
+  /** Words and marks, all of which are in some line of the message. */
+  readonly words: readonly string[];
+  /** The lower-case names of which one is the author's; empty for any author. */
+  readonly authors: readonly string[];
+  readonly conversation: ConversationIndex | null;
+}
+
+/**
+ * Looks for a clue in filters and search texts. The lines of a message may be in different slabs, so only the
+ * clue's first word rules out a slab, or a line that may be a part.
+ */
+export class Probe {
+  readonly #needles: readonly Buffer[];
+  readonly #authors: ReadonlySet<number>;
+  /** A slab needs all of these keys, and those of one author. */
+  readonly #keys: number[] = [];
+  readonly #keysOfAuthors: readonly (readonly number[])[];
+
+  constructor({ words, authors, conversation }: Clue) {
+    this.#needles = words.map((word) => Buffer.from(word));
+    this.#authors = new Set(authors.map((name) => hashOf(name)));
+
+    const [first = ''] = words;
+    const mark = MARKS.includes(first) ? first : NO_MARK;
+    if (mark === NO_MARK)
+      visitKeysOfText(first.slice(0, MAX_PROBED_CHARACTERS), (key) => this.#keys.push(key));
+    this.#keys.push(...keysOfLabel(conversation === null ? mark : inConversation(conversation, mark)));
+    this.#keysOfAuthors = authors.map((name) => keysOfLabel(byAuthor(name, mark)));
+  }
+
+  /** False if the filter's slab has no candidate. */
+  passes(filter: Uint8Array): boolean {
+    const byAnybody = this.#keysOfAuthors.length === 0;
+    return (
+      hasKeys(filter, this.#keys) && (byAnybody || this.#keysOfAuthors.some((it) => hasKeys(filter, it)))
+    );
+  }
+
+  /** @param searchTexts without the filter. */
+  candidatesIn(searchTexts: Uint8Array): readonly Candidate[] {
+    const { buffer, byteOffset, length } = searchTexts;
+    const table = new DataView(buffer, byteOffset, length);
+    const textsAt = TABLE_AT + ROW_BYTES * table.getUint32(0, true);
+    const texts = Buffer.from(buffer, byteOffset + textsAt, length - textsAt);
+
+    // Each word's next hit is remembered, so that no part of the texts is scanned twice for it.
+    let [start, end] = [0, 0];
+    const hits = this.#needles.map(() => -1);
+    const hasWord = (needle: Buffer, word: number): boolean => {
+      if ((hits[word] ?? 0) < start) {
+        const hit = texts.indexOf(needle, start);
+        hits[word] = hit === -1 ? length : hit;
+      }
+      return (hits[word] ?? 0) < end;
+    };
+
+    const candidates: Candidate[] = [];
+    const [first] = this.#needles;
+    for (let row = TABLE_AT; row < textsAt && hits[0] !== length; row += ROW_BYTES, start = end) {
+      end = table.getUint32(row + END, true);
+      if (first !== undefined && !hasWord(first, 0)) continue;
+      if (this.#authors.size > 0 && !this.#authors.has(table.getInt32(row + AUTHOR, true))) continue;
+      if (table.getUint8(row + MAY_BE_PART) === 0 && !this.#needles.every(hasWord)) continue;
+
+      candidates.push({
+        id: messageId(table.getFloat64(row + ID, true)),
+        wallTimeMs: table.getFloat64(row + TIME, true),
+        offset: table.getUint32(row + OFFSET, true),
+        conversation: conversationIndex(table.getUint32(row + CONVERSATION, true)),
+        sender: accountIndex(table.getUint32(row + SENDER, true)),
+      });
+    }
+    return candidates;
+  }
+}
+
+function keysOfLabel(label: string): readonly number[] {
+  const keys: number[] = [];
+  visitKeysOfLabel(label, (key) => keys.push(key));
+  return keys;
 }

@@ -203,11 +203,9 @@ describe('messages in the history file', () => {
     room.fill(2_000);
     room.idle();
 
-    const cold = room.chat.machine.coldMessages;
-    // Of the first 299 IDs, `shortlist` keeps those that may contain the word, and so have to be read.
-    const descending = Array.from({ length: 299 }, (_, at) => messageId(299 - at)).values();
-    expect(room.history.finish(cold.shortlist(descending, 'needle', () => true)).ids.length).toBeLessThan(20);
+    const { reads } = room.history.file.status;
     expect(room.find('needle')).toEqual(['needle']);
+    expect(room.history.file.status.reads - reads).toBeLessThan(5);
   });
 
   it('are overwritten within a day of deletion or edit, leaving their neighbours intact', () => {

@@ -117,6 +117,7 @@ describe('MessageStore', () => {
         const fact = messageFact(id, encodeMessage(message(id, text(id))));
         expect([low, high, bytes]).toEqual([fact.low, fact.high, fact.bytes]);
         accepted.push(id);
+        return null;
       });
 
     expect(accepted).toHaveLength(source.live);
@@ -144,7 +145,7 @@ describe('MessageStore', () => {
     store.extendTo(1);
     for (const run of source.freeze().runs()) {
       run.view.setUint8(run.end - 4, 0xff); // invalid UTF-8 within the text
-      store.restoreRun(run, () => undefined);
+      store.restoreRun(run, () => null);
     }
 
     // Add and remove 40 MB of messages, so that the first one's slab is compacted.

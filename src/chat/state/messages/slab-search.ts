@@ -1,0 +1,182 @@
+/*
+ * Finds the candidates of one search, slab by slab. A slab is a block of stored messages. It is "prepared" if
+ * it has search texts (`search-texts.ts`); otherwise all its texts are candidates.
+ *
+ * The search keeps the slabs that existed when it began. Their bytes never change, so it also finds a message
+ * that an edit or a compaction moves meanwhile.
+ */
+
+import { PendingReads, type Pausing } from '../../../base/cold-store.ts';
+import { countEntries } from '../../../base/work.ts';
+import { NO_MESSAGE } from '../../ids.ts';
+import { budgets, type Turn } from '../budgets.ts';
+import { checkMessage, decodeLineHead, isText } from './message-codec.ts';
+import type { FrozenSlabs, MessageHeap } from './message-heap.ts';
+import type { MessageIndex } from './message-index.ts';
+import { newSlabRecord, type MessageSlab, type SearchTexts, type SlabRange } from './message-slab.ts';
+import { Probe, type Candidate, type Clue } from './search-texts.ts';
+
+/** Checking each message of a slab takes about this many times as long as scanning its search texts. */
+const UNPREPARED_COST = 20;
+/** The search texts are scanned for at most this many words. The caller checks all. */
+const MAX_WORDS = 4;
+/** How many filters are asked to find the rarest word. */
+const SAMPLED_SLABS = 64;
+/** The work of decoding a record without its text (`base/work.ts`). */
+const RECORD_UNITS = 4;
+
+export interface SearchedSlab {
+  readonly number: number;
+  readonly range: Readonly<SlabRange>;
+  /** The most that searching it costs, in bytes of prepared slabs. It does not depend on what texts say. */
+  readonly cost: number;
+}
+
+export interface SlabQuery {
+  /** A match has one of these. */
+  readonly clues: readonly Clue[];
+  /** Checks the rights, before anything else is done with a candidate. */
+  readonly isWanted: (candidate: Candidate) => boolean;
+  readonly turn: Turn;
+}
+
+export function* beginSearch(index: MessageIndex, heap: MessageHeap, query: SlabQuery): Pausing<SlabSearch> {
+  const { moves } = index;
+  const slabs: (MessageSlab | undefined)[] = [];
+  for (const slab of heap.slabs) {
+    while (query.turn.isOver()) yield;
+    countEntries(1);
+    slabs.push(slab);
+  }
+
+  // Whether a slab passes its filter also depends on hidden texts, and shows in the time that a search takes.
+  // So a chat that is quick to scan does without the filters.
+  const usesFilters = heap.bytes > budgets.unfilteredBytes;
+  // A message that has moved during a pause may be in none of the listed slabs.
+  return new SlabSearch(index, index.moves === moves ? slabs : heap.freeze(), usesFilters, query);
+}
+
+export class SlabSearch {
+  readonly #index: MessageIndex;
+  readonly #slabs: FrozenSlabs;
+  readonly #movesAtStart: number;
+  readonly #usesFilters: boolean;
+  readonly #probes: readonly Probe[];
+  readonly #isWanted: (candidate: Candidate) => boolean;
+  readonly #turn: Turn;
+  #spare: Uint8Array | undefined;
+
+  constructor(
+    index: MessageIndex,
+    slabs: FrozenSlabs,
+    usesFilters: boolean,
+    { clues, isWanted, turn }: SlabQuery,
+  ) {
+    this.#index = index;
+    this.#slabs = slabs;
+    this.#movesAtStart = index.moves;
+    this.#usesFilters = usesFilters;
+    this.#probes = clues.map((clue) => this.#probeFor(clue));
+    this.#isWanted = isWanted;
+    this.#turn = turn;
+  }
+
+  /** In no particular order. */
+  *slabs(): Generator<SearchedSlab> {
+    for (const [number, slab] of this.#slabs.entries()) {
+      if (slab === undefined) continue;
+      const cost = slab.usedBytes * (slab.searchTexts === undefined ? UNPREPARED_COST : 1);
+      yield { number, range: slab.range, cost };
+    }
+  }
+
+  /** The wanted texts of a slab that may have a clue. One that has several is listed for each. */
+  *candidatesIn({ number }: SearchedSlab): Pausing<readonly Candidate[]> {
+    const slab = this.#slabs[number];
+    if (slab === undefined) return [];
+
+    // A record that the index does not point to is a deleted or former text, unless it has moved meanwhile.
+    const isWanted = (it: Candidate): boolean =>
+      (this.#index.moves !== this.#movesAtStart || this.#index.isStoredAt(it.id, number, it.offset)) &&
+      this.#isWanted(it);
+
+    const searchTexts = slab.searchTexts?.bytes;
+    if (searchTexts === undefined) return yield* this.#allTextsIn(slab, isWanted);
+
+    const probes = this.#probes.filter((it) => this.#passes(it, slab));
+    countEntries(1);
+    if (probes.length === 0) return [];
+
+    const bytes = yield* this.#read(searchTexts, slab);
+    // A scan counts as a whole turn, so that hidden hits do not decide when the search yields.
+    countEntries(budgets.turn);
+    return probes.flatMap((it) => it.candidatesIn(bytes)).filter(isWanted);
+  }
+
+  /** The result is valid until the next call. */
+  *#read(searchTexts: SearchTexts['bytes'], slab: MessageSlab): Pausing<Uint8Array> {
+    if (slab.cold !== null) this.#spare ??= new Uint8Array(2 * slab.usedBytes);
+    const bytes = yield* resultOf<Uint8Array>((done) => searchTexts.readAll(done, this.#spare));
+    if (bytes !== undefined) return bytes;
+
+    // The abandoned read still writes to the spare memory.
+    this.#spare = undefined;
+    return searchTexts.readAllSync();
+  }
+
+  #passes(probe: Probe, slab: MessageSlab | undefined): boolean {
+    const filter = slab?.searchTexts?.filter ?? null;
+    return !this.#usesFilters || filter === null || probe.passes(filter);
+  }
+
+  /** Begins with the word that the fewest slabs have. */
+  #probeFor(clue: Clue): Probe {
+    const words = clue.words.slice(0, MAX_WORDS);
+    let best = { probe: new Probe({ ...clue, words }), passed: Infinity };
+    if (words.length < 2 || !this.#usesFilters) return best.probe;
+
+    for (const word of words) {
+      const probe = new Probe({ ...clue, words: [word, ...words.filter((it) => it !== word)] });
+      let passed = 0;
+      for (let at = 0; at < SAMPLED_SLABS; at++)
+        if (this.#passes(probe, this.#slabs[Math.floor((at * this.#slabs.length) / SAMPLED_SLABS)]))
+          passed += 1;
+      if (passed < best.passed) best = { probe, passed };
+    }
+    return best.probe;
+  }
+
+  *#allTextsIn(slab: MessageSlab, isWanted: (it: Candidate) => boolean): Pausing<readonly Candidate[]> {
+    const loaded = (yield* resultOf<MessageSlab>((done) => slab.load(done))) ?? slab.loadSync();
+    const record = newSlabRecord();
+    const candidates: Candidate[] = [];
+
+    for (let offset = 0, next = 0; offset < loaded.usedBytes; offset = next) {
+      while (this.#turn.isOver()) yield;
+      countEntries(RECORD_UNITS);
+      next = loaded.read(offset, record);
+      const head = record.id === NO_MESSAGE ? null : decodeLineHead(record);
+      if (head === null || !isText(head.kind)) continue;
+
+      const { conversation, sender } = head;
+      const wallTimeMs = checkMessage(record)?.wallTimeMs ?? 0;
+      const candidate = { id: record.id, wallTimeMs, offset, conversation, sender };
+      if (isWanted(candidate)) candidates.push(candidate);
+    }
+    return candidates;
+  }
+}
+
+/** Pauses until a read has called back. Returns undefined to a caller that does not wait for that. */
+function* resultOf<Result>(read: (done: (result: Result) => void) => void): Pausing<Result | undefined> {
+  const pending = new PendingReads();
+  const finish = pending.add();
+  let result: Result | undefined;
+  read((it) => {
+    result = it;
+    finish();
+  });
+
+  if (!pending.isDone) yield pending;
+  return result;
+}

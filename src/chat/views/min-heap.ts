@@ -1,0 +1,47 @@
+/*
+ * A binary min-heap in an array. The item at position n has a lower `next` than its two children, at 2n + 1
+ * and 2n + 2. Unlike a sort, building one can pause, and costs little if only the first items are needed.
+ */
+
+import type { Pausing } from '../../base/cold-store.ts';
+import { countEntries } from '../../base/work.ts';
+import type { Turn } from '../state/budgets.ts';
+
+interface Item {
+  readonly next: number;
+}
+
+/** Rearranges the items into a heap. */
+export function* buildHeap(items: Item[], turn: Turn): Pausing<void> {
+  // Only the first half of the positions has children.
+  for (let at = items.length >> 1; at >= 0; at -= 1) {
+    while (turn.isOver()) yield;
+    const item = items[at];
+    if (item !== undefined) siftDown(items, item, at);
+  }
+}
+
+/** Removes and returns the item with the lowest `next`. */
+export function takeLowest<Taken extends Item>(heap: Taken[]): Taken | undefined {
+  const [lowest] = heap;
+  const last = heap.pop();
+  if (last !== undefined && heap.length > 0) siftDown(heap, last);
+  return lowest;
+}
+
+/** Puts an item at this position, and moves it down while a child has a lower `next`. */
+export function siftDown(heap: Item[], item: Item, start = 0): void {
+  let at = start;
+  for (;;) {
+    countEntries(1);
+    const left = heap[2 * at + 1];
+    const right = heap[2 * at + 2];
+    const isRight = right !== undefined && left !== undefined && right.next < left.next;
+    const child = isRight ? right : left;
+    if (child === undefined || item.next <= child.next) break;
+
+    heap[at] = child;
+    at = 2 * at + (isRight ? 2 : 1);
+  }
+  heap[at] = item;
+}

@@ -1,0 +1,135 @@
+/* Decides whether a message matches a search. Search texts and filters only propose the lines to check. */
+
+import type { Pausing } from '../../base/cold-store.ts';
+import { countCopy, countEntries } from '../../base/work.ts';
+import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import { findKnown } from '../state/guests.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
+import { mayBePart, type Clue } from '../state/messages/search-texts.ts';
+import { containsLink } from '../text/has-link.ts';
+import { HAS_FILE, HAS_LINK, searchableText, type SearchTerms } from '../text/search-terms.ts';
+import { messageAround, partsOf } from '../text/whole-message.ts';
+import type { Line } from './conversation-types.ts';
+import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
+
+/** Parsing this many characters for links counts as one unit of work. */
+const PARSED_PER_UNIT = 4;
+
+/** Checks messages against the words and filters of a search. */
+export class Matcher {
+  readonly #reader: MessageReader;
+  /** What a match must contain, the longest word first. A filter for files adds the mark `HAS_FILE`. */
+  readonly #words: readonly string[];
+  /** The names after `from:`. If there are any, one of them must be the author's. */
+  readonly #from: readonly string[];
+  /**
+   * The names after `from:` that no known account has. Only these match an author whose account is gone.
+   * The user may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
+   */
+  readonly #unknownNames: readonly string[];
+  readonly #needsLink: boolean;
+  readonly #period: Pick<SearchTerms, 'sinceMs' | 'untilMs'>;
+  /** The lines of the message that was checked last. Its other lines usually follow, and need no check. */
+  #checked: readonly MessageId[] = [];
+
+  constructor(reader: MessageReader, terms: SearchTerms, { hasLink }: { readonly hasLink: boolean }) {
+    const { words, from, hasFile } = terms;
+    this.#period = terms;
+    this.#needsLink = hasLink;
+    this.#reader = reader;
+    this.#words = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
+    this.#from = from;
+    this.#unknownNames = from.filter((name) => findKnown(reader.state, reader.account, name) === undefined);
+  }
+
+  /** Every match in this conversation, or in any, has one of these clues. */
+  clues(conversation: ConversationIndex | null): readonly Clue[] {
+    const words = this.#needsLink ? [HAS_LINK, ...this.#words] : this.#words;
+    const byAuthor = { words, authors: this.#from, conversation };
+    if (this.#unknownNames.length === 0) return [byAuthor];
+
+    const filterAsText = this.#unknownNames.length === 1 ? `from:${this.#unknownNames[0]}` : 'from:';
+    return [byAuthor, { words: [filterAsText, ...words], authors: [], conversation }];
+  }
+
+  /**
+   * Returns the result for the message that a loaded line belongs to, if it matches. A message with several
+   * files is one result, and its words may be in different lines. The result is its first line with the
+   * longest word, so no cursor between its lines can repeat it.
+   */
+  *match(id: MessageId): Pausing<Line | null> {
+    const reader = this.#reader;
+    const text = this.#checked.includes(id) ? null : this.#textOf(id);
+    if (text === null) return null;
+
+    const isWhole = !mayBePart(reader.head(id)?.kind ?? 'text', text);
+    const ids = isWhole ? [id] : yield* this.#linesAround(id);
+    const texts: string[] = [];
+    for (const it of ids) {
+      while (!isWhole && reader.turn.isOver()) yield;
+      texts.push(it === id ? text : (this.#textOf(it) ?? ''));
+    }
+    this.#checked = ids;
+
+    const whole = texts.join('\n');
+    const has = (word: string): boolean => {
+      countCopy(whole.length);
+      return whole.includes(word);
+    };
+    if (!this.#words.every(has)) return null;
+
+    const result = ids[texts.findIndex((it) => it.includes(this.#words[0] ?? ''))] ?? id;
+    const line = yield* readWithoutBlocking(reader.state, () => reader.line(result));
+    if (line === null) return null;
+    if (line.wallTimeMs < this.#period.sinceMs || line.wallTimeMs >= this.#period.untilMs) return null;
+
+    const names = line.isAuthorGone ? this.#unknownNames : this.#from;
+    const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
+    if (!isFromSender && !this.#unknownNames.some((name) => has(`from:${name}`))) return null;
+
+    return !this.#needsLink || (yield* this.#hasLink(ids)) ? line : null;
+  }
+
+  /** Returns the searchable text of a line, if the reader may read it. */
+  #textOf(id: MessageId): string | null {
+    const stored = this.#reader.text(id);
+    if (stored === null) return null;
+
+    const text = searchableText(stored);
+    countCopy(Math.max(text.length, stored.length));
+    return text;
+  }
+
+  /** Whether one of these lines has a link that the reader may read. */
+  *#hasLink(ids: readonly MessageId[]): Pausing<boolean> {
+    const reader = this.#reader;
+    for (const id of ids) {
+      while (reader.turn.isOver()) yield;
+      const text = (yield* readWithoutBlocking(reader.state, () => reader.text(id))) ?? '';
+
+      countEntries(text.length / PARSED_PER_UNIT);
+      if (containsLink(text)) return true;
+    }
+    return false;
+  }
+
+  /** Loads the readable lines of this line's message, and returns their IDs in order. */
+  *#linesAround(id: MessageId): Pausing<readonly MessageId[]> {
+    const reader = this.#reader;
+
+    // A message's lines have consecutive IDs, and all but the first are `continued`. `messageAround` finds
+    // them by calling `partAt` for the neighboring IDs. It needs no texts.
+    const partAt = (at: number) => {
+      const head = reader.head(messageId(at));
+      const isContinued = ((head?.flags ?? 0) & FLAG.continued) !== 0;
+      return head && { id: messageId(at), kind: head.kind, text: '', isContinued };
+    };
+    const ids = yield* readWithoutBlocking(reader.state, () => {
+      const part = partAt(id);
+      return part === undefined ? [] : partsOf(messageAround(part, partAt)).map((it) => it.id);
+    });
+
+    yield* reader.load(ids);
+    return ids;
+  }
+}
