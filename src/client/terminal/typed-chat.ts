@@ -22,6 +22,7 @@ import { parseFields, readChat, readRoom, type Chat } from '../rooms.ts';
 import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
 import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
+import { nextSearchLine, withFullPage } from './search-pages.ts';
 import { requestWithCode, signInAdvice } from './second-factor.ts';
 import { escapeTextField, helpFor } from './slash-commands.ts';
 import {
@@ -71,7 +72,7 @@ const CONTEXT_LINES = 10;
 const UNREAD_LINES = 100;
 const ACCOUNT_NAME = /^[\w.-]{1,35}$/;
 /** Requests whose replies contain conversation lines or their IDs. */
-const SHOWS_LINES = /^(?:search|thread|pins|reactions)\|/;
+const SHOWS_LINES = /^(?:thread|pins|reactions)\|/;
 /** Matches the fields before the text of a message that is sent, such as `3|ann|` or `file|ann|ID|`. */
 const BEFORE_TEXT = /^\s*(?:(?:3|reply|comment|notice)\s*|(?:files?|answer)\s*\|[^|]*)\|[^|]*\|?/i;
 
@@ -170,7 +171,9 @@ export class TypedChat {
       case 'raw':
         return this.#sendRaw(parsed.line);
       case 'send':
-        return this.#send(parsed.line, parsed.show);
+        return parsed.line.startsWith('search|')
+          ? this.#search(parsed.line)
+          : this.#send(parsed.line, parsed.show);
       default:
         return parsed satisfies never;
     }
@@ -592,6 +595,19 @@ export class TypedChat {
         'that was sent as a message; commands start with a slash, as in /help and /quit',
       );
     return outcome;
+  }
+
+  /** Prints a page of results. A search that needs further requests does not hold up a person's next lines. */
+  async #search(line: string): Promise<LineOutcome> {
+    const first = await this.#request(line);
+    const finish = async (): Promise<LineOutcome> => {
+      const reply = await withFullPage(first, (it) => this.#request(it));
+      return this.#printReply(reply, 'reply', await this.#loadContext(reply, 'shown'));
+    };
+    if (this.#output.mode === 'script' || nextSearchLine(first) === null) return finish();
+
+    void this.#background.run(line, finish);
+    return 'answered';
   }
 
   async #sendRaw(line: string): Promise<LineOutcome> {

@@ -56,6 +56,35 @@ function createChat(
   return { conversation, sent, shown };
 }
 
+describe('a search that the node ends early', () => {
+  const found = (id: number): string => `${id}|#hall|ann|2026-01-31T12:00:00.000Z|text|0|tea ${id}`;
+  const pages = {
+    'search|tea': { text: 'more|90' },
+    'search|tea||90': { text: 'more|50', lines: [found(60)] },
+    'search|tea||50': { text: 'end', lines: [found(7)] },
+  };
+
+  it('continues up to the end, and prints all results once', async () => {
+    const { conversation, shown } = createChat(pages, null, 'script');
+    await conversation.enter('/search tea');
+    expect(shown).toEqual([expect.stringMatching(/tea 60\n.*tea 7$/)]);
+  });
+
+  it('shows a refusal instead of an incomplete result', async () => {
+    const refused = { ...pages, 'search|tea||50': { code: 'busy', text: 'try again' } };
+    const { conversation, shown } = createChat(refused, null, 'script');
+    await conversation.enter('/search tea');
+    expect(shown).toEqual([expect.stringContaining('try again')]);
+  });
+
+  it("does not hold up a person's next line", async () => {
+    const { conversation, shown } = createChat(pages);
+    await conversation.enter('/search tea');
+    expect(shown).toEqual([]);
+    await expect.poll(() => shown).toEqual([expect.stringContaining('tea 7')]);
+  });
+});
+
 describe('TypedChat', () => {
   it('does not open a conversation with an unknown user', async () => {
     // /to looks the user up with a pattern that matches the name or the ID, in any case.

@@ -294,14 +294,12 @@ export async function search(
     request,
     searchArguments(typed, state.value),
     cursor,
+    () => currentSearch === typed,
   );
   if (currentSearch !== typed) return null;
 
   setFound(withSearchPage(cursor === null ? [] : (state.value.found ?? []), lines));
-  if (reply.code === 'ok') return { next, problem: '' };
-
-  // A later page that has failed can be requested again.
-  return { next: cursor, problem: session.explain(reply.text) };
+  return { next, problem: reply.code === 'ok' ? '' : session.explain(reply.text) };
 }
 
 /** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */

@@ -11,6 +11,13 @@ import { ImportedChat } from '../../../chat/views/imported-chat.ts';
 
 afterEach(restoreBudgets);
 
+const requestTo =
+  (chat: ImportedChat) =>
+  async (line: string): Promise<ClientReply> => {
+    const { lines, end = '' } = chat.query('ann', line);
+    return { ticket: null, number: null, line, code: 'ok', lines, text: end };
+  };
+
 /** Loads all pages, and returns the IDs. */
 async function searchAll(query: string): Promise<readonly number[]> {
   // The lines 1 to 4 have the same times as 5 to 8.
@@ -18,11 +25,7 @@ async function searchAll(query: string): Promise<readonly number[]> {
   for (const room of ['#a', '#b']) chat.import(room, ['tea', 'tea www.example.com', 'tea', 'tea']);
   budgets.foundLines = 3;
 
-  const request = async (line: string): Promise<ClientReply> => {
-    const { lines, end = '' } = chat.query('ann', line);
-    return { ticket: null, number: null, line, code: 'ok', lines, text: end };
-  };
-
+  const request = requestTo(chat);
   let results: readonly ConversationLine[] = [];
   let cursor: TimePosition | null = null;
   do {
@@ -37,4 +40,20 @@ it('a search lists each match once, newest first', async () => {
   expect(await searchAll('tea')).toEqual([8, 4, 7, 3, 6, 2, 5, 1]);
   expect(await searchAll('has:link')).toEqual([6, 2]);
   expect(await searchAll('|#a')).toEqual([4, 3, 2, 1]);
+});
+
+it('one request of the page brings the first result or the final none, however many replies that takes', async () => {
+  const chat = new ImportedChat();
+  chat.import('#a', ['xylophone', ...Array.from({ length: 200 }, () => 'cake'.padEnd(400))]);
+  chat.restartWith('the history file');
+  budgets.searchedBytes = 1;
+  expect(chat.page('find|xylophone').ids).toEqual([]);
+
+  const request = requestTo(chat);
+  expect(await requestSearchPage(request, 'xylophone', null)).toMatchObject({
+    lines: [{ id: 1 }],
+    next: null,
+  });
+  expect(await requestSearchPage(request, 'zither', null)).toMatchObject({ lines: [], next: null });
+  expect(await requestSearchPage(request, 'xylophone', null, () => false)).toMatchObject({ lines: [] });
 });
