@@ -1,4 +1,4 @@
-/* Sends the same queries to one node of each release and to SQLite, in turns, and takes their processor time. */
+/* Sends the same queries to one node of each release and to SQLite, in turns, and takes their CPU time. */
 
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';

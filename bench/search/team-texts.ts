@@ -8,7 +8,7 @@ const COMMONEST =
 const ENDINGS = ['s', 'ed', 'ing', 'er'];
 const VOCABULARY = 53_000;
 export const PEOPLE = 60;
-/** The last person leaves after the first tenth of the history. The one before writes one message in 20,000. */
+/** One leaves after the first tenth of the history. The other writes one message in 20,000. */
 const [LEAVER, QUIET] = [PEOPLE - 1, PEOPLE - 2];
 
 export const nameOf = (person: number): string => `person${person}`;
@@ -75,7 +75,8 @@ export class TeamTexts {
       words(this.#longWordBetween(65, 1_000), this.#longWordBetween(30_000, VOCABULARY)),
     'two words of middling frequency': () =>
       words(this.#longWordBetween(1_000, 10_000), this.#longWordBetween(1_000, 10_000)),
-    'three letters, no match': () => words(`q${this.#pick([...'jkvxz'])}${this.#pick([...'bcfgjk'])}`),
+    'three letters, no match': () =>
+      words(`q${this.#pick('jkvxz'.split(''))}${this.#pick('bcfgjk'.split(''))}`),
     '`has:file`, no match': () => filters('has:file'),
     '`from:` somebody who left': () => filters(`from:${nameOf(LEAVER)}`),
     'the same with `has:link`': () => filters(`from:${nameOf(LEAVER)} has:link`),

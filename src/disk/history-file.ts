@@ -56,7 +56,7 @@ export interface HistoryFileStatus {
   readonly unwrittenBytes: number;
   /** Why the last write failed; null if it succeeded. */
   readonly writeError: string | null;
-  /** Without those of `readAll`. Anybody can see this count, and a search's would show what hidden texts say. */
+  /** Without `readAll`, because this count is public, and a search's reads depend on hidden texts. */
   readonly reads: number;
   /** Reads during which the node did nothing else. */
   readonly blockingReads: number;

@@ -12,9 +12,9 @@ const MAY_HAVE_LINK = /:\/\/|www\.|\S@|(?:\d\D{0,5}){7}\d/i;
  * address in code is no link, and neither is a file.
  */
 export function containsLink(text: string): boolean {
-  if (!MAY_HAVE_LINK.test(text)) return false;
-
   const { caption } = parseAllFiles(text);
+  if (!MAY_HAVE_LINK.test(caption)) return false;
+
   return markup(caption.startsWith(ME) ? caption.slice(ME.length) : caption).some(isOrHasLink);
 }
 

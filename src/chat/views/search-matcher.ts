@@ -66,7 +66,7 @@ export class Matcher {
     const ids = isWhole ? [id] : yield* this.#linesAround(id);
     const texts: string[] = [];
     for (const it of ids) {
-      while (!isWhole && reader.turn.isOver()) yield;
+      if (it !== id) while (reader.turn.isOver()) yield;
       texts.push(it === id ? text : (this.#textOf(it) ?? ''));
     }
     this.#checked = ids;

@@ -15,7 +15,6 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
-import type { SlabRange } from '../state/messages/message-slab.ts';
 import type { Candidate } from '../state/messages/search-texts.ts';
 import type { SearchedSlab, SlabSearch } from '../state/messages/slab-search.ts';
 import type { Refusal } from '../state/result.ts';
@@ -195,7 +194,7 @@ class Scan {
   }
 
   /** False if none of the searched conversations has a readable line with an ID in this range. */
-  *#mayHaveLinesIn(range: SlabRange): Pausing<boolean> {
+  *#mayHaveLinesIn(range: SearchedSlab['range']): Pausing<boolean> {
     const { length } = this.#conversations;
 
     // The conversation that had a line in the last slab is asked first, because it usually has one here too.
@@ -211,7 +210,10 @@ class Scan {
     return length > MAX_ASKED;
   }
 
-  #lastLineIn({ lowest, highest }: SlabRange, conversation: ConversationIndex | undefined): MessageIdOrNone {
+  #lastLineIn(
+    { lowest, highest }: SearchedSlab['range'],
+    conversation: ConversationIndex | undefined,
+  ): MessageIdOrNone {
     countEntries(1);
     const access = conversation === undefined ? null : this.#reader.accessTo(conversation);
     if (access === null) return NO_MESSAGE;
@@ -235,7 +237,8 @@ class Scan {
 
     while (candidates[0] !== undefined && !this.#isFullAbove(SPREAD - candidates[0].next)) {
       // A batch is about as large as the page's remaining space, because each line may cost a read.
-      const size = Math.min(candidates.length, budgets.foundLines + SPREAD - this.#matches.length);
+      const space = budgets.foundLines + SPREAD - this.#matches.length;
+      const size = Math.min(space, candidates.length, budgets.batchLines);
       const batch = Array.from({ length: size }, () => takeLowest(candidates)?.candidate ?? []).flat();
       yield* reader.load(batch.map(({ id }) => id));
 

@@ -14,7 +14,7 @@ export function nextSearchLine(reply: ClientReply | null): string | null {
   return [verb, words, conversation, cursor].join('|');
 }
 
-/** Returns one reply with a full page of results, or with all. If a request fails, it returns that failure. */
+/** Returns one reply with a full page of results, or with all. A failed request replaces it. */
 export async function withFullPage(
   first: ClientReply | null,
   request: (line: string) => Promise<ClientReply | null>,

@@ -597,7 +597,7 @@ export class TypedChat {
     return outcome;
   }
 
-  /** Prints a page of results. A search that needs further requests does not hold up a person's next lines. */
+  /** Prints a page of results. A search that needs further requests delays no person's next line. */
   async #search(line: string): Promise<LineOutcome> {
     const first = await this.#request(line);
     const finish = async (): Promise<LineOutcome> => {

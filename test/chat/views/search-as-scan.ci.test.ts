@@ -21,7 +21,11 @@ import { FileChat } from './file-chat.ts';
 afterEach(restoreBudgets);
 
 it('a filter passes every part of its texts', () => {
-  const anyText = fc.string({ unit: fc.constantFrom(...'ab \nü日😀'), maxLength: 30, size: 'max' });
+  const anyText = fc.string({
+    unit: fc.constantFrom('a', 'b', ' ', '\n', 'ü', '日', '😀'),
+    maxLength: 30,
+    size: 'max',
+  });
   fc.assert(
     fc.property(anyText, anyText, anyText, (before, part, after) => {
       const filter = new Uint8Array(4_001);
@@ -89,7 +93,7 @@ function play(chat: FileChat, it: Step): void {
   else if ('to' in it) chat.do(it.by, { kind: 'send', to: it.to, text: it.text, wallTimeMs: 0 });
   else {
     const message = messageId(1 + (it.pick % chat.views.last));
-    chat.do('ann', { kind: it.change, message, text: it.text } as CommandBody);
+    chat.do('ann', { kind: it.change, message, text: it.text });
   }
 }
 

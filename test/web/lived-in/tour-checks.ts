@@ -37,7 +37,7 @@ export const signFaults = (page: Page): Promise<readonly string[]> =>
     return [...document.querySelectorAll(signs)].some(isSeen) ? [] : ["the title's count has no sign"];
   });
 
-/** Closes the open dialogs with Escape, and checks that a text field which then has the focus takes a letter. */
+/** Closes the open dialogs with Escape, and checks that the focused text field then takes a letter. */
 export async function typingFaults(page: Page): Promise<readonly string[]> {
   const dialogs = page.locator('dialog[open]');
   // A dialog can have a list of suggestions, or have opened another dialog.

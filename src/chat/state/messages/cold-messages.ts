@@ -34,7 +34,7 @@ const MAX_HITS = 10_000;
 
 /** The bound of all filters and of the search texts in memory. Searches read a slab that gets no filter. */
 const MAX_SEARCH_BYTES = 256 * MIB;
-/** Normalizing can make a text 11 times as long. In memory, search texts may be this many times their slab. */
+/** Normalizing can make a text 11 times as long. Search texts in memory may exceed their slab this much. */
 const MAX_EXPANSION = 1.5;
 /** The objects around a filter. */
 const FILTER_OVERHEAD_BYTES = 600;

@@ -35,6 +35,8 @@ const ROW_BYTES = 37;
 const MARKS = [HAS_FILE, HAS_LINK];
 /** Stands for any text, with or without a mark. */
 const NO_MARK = '';
+/** An offset beyond all texts. */
+const NO_HIT = 2 ** 30 - 1;
 /** A longer word has enough grams in this many characters. */
 const MAX_PROBED_CHARACTERS = 32;
 
@@ -157,8 +159,11 @@ export class Probe {
     );
   }
 
-  /** @param searchTexts without the filter. */
-  candidatesIn(searchTexts: Uint8Array): readonly Candidate[] {
+  /**
+   * Yields the candidates of each `rowsAtOnce` rows.
+   * @param searchTexts without the filter.
+   */
+  *candidatesIn(searchTexts: Uint8Array, rowsAtOnce: number): Generator<readonly Candidate[]> {
     const { buffer, byteOffset, length } = searchTexts;
     const table = new DataView(buffer, byteOffset, length);
     const textsAt = TABLE_AT + ROW_BYTES * table.getUint32(0, true);
@@ -170,30 +175,37 @@ export class Probe {
     const hasWord = (needle: Buffer, word: number): boolean => {
       if ((hits[word] ?? 0) < start) {
         const hit = texts.indexOf(needle, start);
-        hits[word] = hit === -1 ? length : hit;
+        hits[word] = hit === -1 ? NO_HIT : hit;
       }
       return (hits[word] ?? 0) < end;
     };
 
-    const candidates: Candidate[] = [];
     const [first] = this.#needles;
-    for (let row = TABLE_AT; row < textsAt && hits[0] !== length; row += ROW_BYTES, start = end) {
+    const isCandidate = (row: number): boolean => {
+      start = end;
       end = table.getUint32(row + END, true);
-      if (first !== undefined && !hasWord(first, 0)) continue;
-      if (this.#authors.size > 0 && !this.#authors.has(table.getInt32(row + AUTHOR, true))) continue;
-      if (table.getUint8(row + MAY_BE_PART) === 0 && !this.#needles.every(hasWord)) continue;
+      if (first !== undefined && !hasWord(first, 0)) return false;
+      if (this.#authors.size > 0 && !this.#authors.has(table.getInt32(row + AUTHOR, true))) return false;
+      return table.getUint8(row + MAY_BE_PART) !== 0 || this.#needles.every(hasWord);
+    };
 
-      candidates.push({
-        id: messageId(table.getFloat64(row + ID, true)),
-        wallTimeMs: table.getFloat64(row + TIME, true),
-        offset: table.getUint32(row + OFFSET, true),
-        conversation: conversationIndex(table.getUint32(row + CONVERSATION, true)),
-        sender: accountIndex(table.getUint32(row + SENDER, true)),
-      });
+    for (let from = TABLE_AT; from < textsAt; from += ROW_BYTES * rowsAtOnce) {
+      const below = Math.min(textsAt, from + ROW_BYTES * rowsAtOnce);
+      const candidates: Candidate[] = [];
+      for (let row = from; row < below && hits[0] !== NO_HIT; row += ROW_BYTES)
+        if (isCandidate(row)) candidates.push(candidateAt(table, row));
+      yield candidates;
     }
-    return candidates;
   }
 }
+
+const candidateAt = (table: DataView, row: number): Candidate => ({
+  id: messageId(table.getFloat64(row + ID, true)),
+  wallTimeMs: table.getFloat64(row + TIME, true),
+  offset: table.getUint32(row + OFFSET, true),
+  conversation: conversationIndex(table.getUint32(row + CONVERSATION, true)),
+  sender: accountIndex(table.getUint32(row + SENDER, true)),
+});
 
 function keysOfLabel(label: string): readonly number[] {
   const keys: number[] = [];

@@ -108,9 +108,16 @@ export class SlabSearch {
     if (probes.length === 0) return [];
 
     const bytes = yield* this.#read(searchTexts, slab);
-    // A scan counts as a whole turn, so that hidden hits do not decide when the search yields.
-    countEntries(budgets.turn);
-    return probes.flatMap((it) => it.candidatesIn(bytes)).filter(isWanted);
+    const candidates: Candidate[] = [];
+    for (const probe of probes)
+      for (const some of probe.candidatesIn(bytes, budgets.turn)) {
+        for (const it of some) if (isWanted(it)) candidates.push(it);
+
+        // These rows count as a whole turn, so that hidden hits do not decide when the search yields.
+        countEntries(budgets.turn);
+        while (this.#turn.isOver()) yield;
+      }
+    return candidates;
   }
 
   /** The result is valid until the next call. */

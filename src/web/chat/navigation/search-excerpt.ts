@@ -7,7 +7,7 @@ const FILTER = /^(?:from|in|after|before|has):/;
 /** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
 const TERM = /"([^"]+)"|\S+/g;
 const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
-/** If the first hit lies beyond this offset, the text starts shortly before it, because few lines are shown. */
+/** Few lines are shown, so a text with its first hit beyond this offset starts shortly before that. */
 const MAX_HIT_OFFSET = 60;
 
 export interface ExcerptPart {
