@@ -9,6 +9,7 @@
 import { meterFor } from '../../base/caches.ts';
 import { countCopy, countEntries } from '../../base/work.ts';
 import { NO_MESSAGE, accountIndex, messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { addToHeap, takeLowest } from './containers/min-heap.ts';
 import { FLAG, isText, type LineHead } from './messages/message-codec.ts';
 
 /** The offsets of an entry's cells. Entries are sorted by parent, and then by ID. */
@@ -93,12 +94,14 @@ export class ReplyIndex {
    */
   *below(message: MessageId, upTo: MessageId): Generator<Reply, undefined> {
     // For each visited message, the heap has its oldest reply that was not visited yet.
-    const pending = new ReplyHeap();
-    pending.add(this.firstTo(message));
+    const pending: { readonly next: MessageId; readonly reply: Reply }[] = [];
+    const add = (reply: Reply | undefined): void => reply && addToHeap(pending, { next: reply.id, reply });
+    add(this.firstTo(message));
 
-    for (let reply = pending.take(); reply !== undefined && reply.id <= upTo; reply = pending.take()) {
-      pending.add(this.firstTo(reply.parent, reply.id));
-      pending.add(this.firstTo(reply.id));
+    for (let top = takeLowest(pending); top !== undefined && top.next <= upTo; top = takeLowest(pending)) {
+      const { reply } = top;
+      add(this.firstTo(reply.parent, reply.id));
+      add(this.firstTo(reply.id));
       yield reply;
     }
   }
@@ -232,45 +235,5 @@ class Page {
   /** Each restore from a backup makes IDs continue hundreds of millions higher. */
   #widen(): void {
     if (this.#cells instanceof Uint32Array) this.#cells = new Float64Array(this.#cells);
-  }
-}
-
-/** A binary heap that returns the oldest reply first. */
-class ReplyHeap {
-  readonly #replies: Reply[] = [];
-
-  add(reply: Reply | undefined): void {
-    if (reply === undefined) return;
-    const replies = this.#replies;
-
-    let at = replies.length;
-    while (at > 0) {
-      const up = (at - 1) >>> 1;
-      const above = replies[up];
-      if (above === undefined || above.id < reply.id) break;
-      replies[at] = above;
-      at = up;
-    }
-    replies[at] = reply;
-  }
-
-  take(): Reply | undefined {
-    const replies = this.#replies;
-    const oldest = replies[0];
-    const last = replies.pop();
-    if (last === undefined || last === oldest) return oldest;
-
-    // The last reply takes the top, and sinks to its place.
-    let at = 0;
-    for (;;) {
-      const left = 2 * at + 1;
-      const down = (replies[left + 1]?.id ?? Infinity) < (replies[left]?.id ?? Infinity) ? left + 1 : left;
-      const below = replies[down];
-      if (below === undefined || below.id > last.id) break;
-      replies[at] = below;
-      at = down;
-    }
-    replies[at] = last;
-    return oldest;
   }
 }

@@ -4,8 +4,11 @@ import { parseAllFiles } from './file-address.ts';
 import type { Markup } from './inline-markup.ts';
 import { ME, markup } from './markup.ts';
 
-/** Every link has one of these: a scheme, `www.`, an `@` within a word, or eight digits close together. */
-const MAY_HAVE_LINK = /:\/\/|www\.|\S@|(?:\d\D{0,5}){7}\d/i;
+/**
+ * A quick test that every text with a link passes. It looks for a scheme, `www.`, an `@` within a word, or
+ * eight digits close together.
+ */
+export const mayContainLink = (text: string): boolean => /:\/\/|www\.|\S@|(?:\d\D{0,5}){7}\d/i.test(text);
 
 /**
  * Whether the chat page shows a link in this message: a web address, an email address or a phone number. An
@@ -13,8 +16,6 @@ const MAY_HAVE_LINK = /:\/\/|www\.|\S@|(?:\d\D{0,5}){7}\d/i;
  */
 export function containsLink(text: string): boolean {
   const { caption } = parseAllFiles(text);
-  if (!MAY_HAVE_LINK.test(caption)) return false;
-
   return markup(caption.startsWith(ME) ? caption.slice(ME.length) : caption).some(isOrHasLink);
 }
 

@@ -10,11 +10,11 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
+import { buildHeap, siftDown, takeLowest } from '../state/containers/min-heap.ts';
 import { isConfined } from '../state/guests.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import { countEntries } from '../../base/work.ts';
 import type { MessageReader } from './message-reader.ts';
-import { buildHeap, siftDown, takeLowest } from './min-heap.ts';
 
 /**
  * If the whole chat has at most this many new messages for each of the account's conversations, checking

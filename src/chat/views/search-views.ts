@@ -15,6 +15,7 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
+import { buildHeap, takeLowest } from '../state/containers/min-heap.ts';
 import type { Candidate } from '../state/messages/search-texts.ts';
 import type { SearchedSlab, SlabSearch } from '../state/messages/slab-search.ts';
 import type { Refusal } from '../state/result.ts';
@@ -23,7 +24,6 @@ import type { SearchTerms } from '../text/search-terms.ts';
 import { isOlder, type TimePosition } from '../text/time-position.ts';
 import type { Line } from './conversation-types.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
-import { buildHeap, takeLowest } from './min-heap.ts';
 import { accessByName } from './room-views.ts';
 import { Matcher } from './search-matcher.ts';
 

@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
 import { textWithFile } from '../../../src/chat/text/file-address.ts';
-import { containsLink } from '../../../src/chat/text/has-link.ts';
+import { containsLink, mayContainLink } from '../../../src/chat/text/has-link.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { restoreBudgets } from '../privacy/small-budgets.ts';
@@ -111,9 +111,14 @@ describe('containsLink', () => {
     '> **see www.example.com**',
     '- a\n- ann@example.com',
     'a | b\n--- | ---\nc | +49 30 1234567',
+    'call (212) 555-0100',
+    '+4 (1) / (2) / (3) / 4567',
+    'WWW.example.com',
     '/me likes https://example.com',
     textWithFile('https://example.com', file),
-  ])('finds the link in %j', (text) => expect(containsLink(text)).toBe(true));
+  ])('finds the link in %j', (text) =>
+    expect([containsLink(text), mayContainLink(text)]).toEqual([true, true]),
+  );
 
   it.each([
     '`https://example.com`',

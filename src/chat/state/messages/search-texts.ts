@@ -12,7 +12,7 @@
 
 import { NO_MESSAGE, accountIndex, conversationIndex, messageId } from '../../ids.ts';
 import type { ConversationIndex, MessageId } from '../../ids.ts';
-import { containsLink } from '../../text/has-link.ts';
+import { containsLink, mayContainLink } from '../../text/has-link.ts';
 import { HAS_FILE, HAS_LINK, searchableText } from '../../text/search-terms.ts';
 import { decodeLine, isText, type LineKind, type TextOrigin } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
@@ -106,7 +106,7 @@ function* rowsOf(slab: Uint8Array): Generator<Row> {
     if (line === null || !isText(line.kind)) continue;
 
     // No word contains a line break, so a match never spans two texts.
-    const linkMark = containsLink(line.text) ? `${HAS_LINK}\n` : '';
+    const linkMark = mayContainLink(line.text) && containsLink(line.text) ? `${HAS_LINK}\n` : '';
     yield { line, offset, text: `${searchableText(line.text)}\n${linkMark}` };
   }
 }

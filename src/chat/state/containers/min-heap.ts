@@ -3,9 +3,9 @@
  * and 2n + 2. Unlike a sort, building one can pause, and costs little if only the first items are needed.
  */
 
-import type { Pausing } from '../../base/cold-store.ts';
-import { countEntries } from '../../base/work.ts';
-import type { Turn } from '../state/budgets.ts';
+import type { Pausing } from '../../../base/cold-store.ts';
+import { countEntries } from '../../../base/work.ts';
+import type { Turn } from '../budgets.ts';
 
 interface Item {
   readonly next: number;
@@ -19,6 +19,20 @@ export function* buildHeap(items: Item[], turn: Turn): Pausing<void> {
     const item = items[at];
     if (item !== undefined) siftDown(items, item, at);
   }
+}
+
+export function addToHeap<Added extends Item>(heap: Added[], item: Added): void {
+  // The item begins at the end, and moves up while its parent has a higher `next`.
+  let at = heap.length;
+  for (
+    let parent = heap[(at - 1) >> 1];
+    parent !== undefined && parent.next > item.next;
+    parent = heap[(at - 1) >> 1]
+  ) {
+    heap[at] = parent;
+    at = (at - 1) >> 1;
+  }
+  heap[at] = item;
 }
 
 /** Removes and returns the item with the lowest `next`. */
