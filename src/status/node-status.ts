@@ -198,7 +198,7 @@ export interface HistoryStatus extends HistoryStats {
    * not wait for the index.
    */
   readonly unindexedLines: number;
-  /** Reads of the file since the start. `blockingReads` counts those that blocked the event loop. */
+  /** Reads of single messages since the start. `blockingReads` counts all that blocked the event loop. */
   readonly reads: number;
   readonly blockingReads: number;
 }

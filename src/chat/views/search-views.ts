@@ -64,7 +64,7 @@ export interface TimeSearchPage {
  */
 const SPREAD = MAX_CARRIED_FILES;
 /** For one slab, at most this many conversations are asked whether they have a line in it. */
-const MAX_ASKED = 128;
+const MAX_ASKED = 8;
 /** A page that ends early tries this many lines as its cursor. */
 const MAX_CURSOR_TRIES = 16;
 

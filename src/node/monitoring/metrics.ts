@@ -299,7 +299,7 @@ const CHAT: readonly Definition[] = [
       [gauge, 'deleted_per_day', 'deletedPerDay', 'Lines that the limits delete in a day.'],
       [gauge, 'file_bytes', 'fileBytes', 'Size of the history file.'],
       [gauge, 'unwritten_bytes', 'unwrittenBytes', 'Old messages in memory that wait for the disk.'],
-      [counter, 'reads_total', 'reads', 'Reads of the history file.'],
+      [counter, 'reads_total', 'reads', 'Reads of single messages from the history file.'],
       [counter, 'blocking_reads_total', 'blockingReads', 'Reads of the history file that blocked the node.'],
     ] as const
   ).map(([metric, name, field, help]) =>

@@ -53,7 +53,10 @@ export function* beginSearch(index: MessageIndex, heap: MessageHeap, query: Slab
   // So a chat that is quick to scan does without the filters.
   const usesFilters = heap.bytes > budgets.unfilteredBytes;
   // A message that has moved during a pause may be in none of the listed slabs.
-  return new SlabSearch(index, index.moves === moves ? slabs : heap.freeze(), usesFilters, query);
+  const search = new SlabSearch(index, index.moves === moves ? slabs : heap.freeze(), usesFilters, query);
+
+  for (const clue of query.clues) yield* search.lookFor(clue);
+  return search;
 }
 
 export class SlabSearch {
@@ -61,22 +64,16 @@ export class SlabSearch {
   readonly #slabs: FrozenSlabs;
   readonly #movesAtStart: number;
   readonly #usesFilters: boolean;
-  readonly #probes: readonly Probe[];
+  readonly #probes: Probe[] = [];
   readonly #isWanted: (candidate: Candidate) => boolean;
   readonly #turn: Turn;
   #spare: Uint8Array | undefined;
 
-  constructor(
-    index: MessageIndex,
-    slabs: FrozenSlabs,
-    usesFilters: boolean,
-    { clues, isWanted, turn }: SlabQuery,
-  ) {
+  constructor(index: MessageIndex, slabs: FrozenSlabs, usesFilters: boolean, { isWanted, turn }: SlabQuery) {
     this.#index = index;
     this.#slabs = slabs;
     this.#movesAtStart = index.moves;
     this.#usesFilters = usesFilters;
-    this.#probes = clues.map((clue) => this.#probeFor(clue));
     this.#isWanted = isWanted;
     this.#turn = turn;
   }
@@ -104,7 +101,6 @@ export class SlabSearch {
     if (searchTexts === undefined) return yield* this.#allTextsIn(slab, isWanted);
 
     const probes = this.#probes.filter((it) => this.#passes(it, slab));
-    countEntries(1);
     if (probes.length === 0) return [];
 
     const bytes = yield* this.#read(searchTexts, slab);
@@ -132,25 +128,27 @@ export class SlabSearch {
   }
 
   #passes(probe: Probe, slab: MessageSlab | undefined): boolean {
+    countEntries(1);
     const filter = slab?.searchTexts?.filter ?? null;
     return !this.#usesFilters || filter === null || probe.passes(filter);
   }
 
-  /** Begins with the word that the fewest slabs have. */
-  #probeFor(clue: Clue): Probe {
+  /** Adds a probe that begins with the clue's word that the fewest slabs have. */
+  *lookFor(clue: Clue): Pausing<void> {
     const words = clue.words.slice(0, MAX_WORDS);
     let best = { probe: new Probe({ ...clue, words }), passed: Infinity };
-    if (words.length < 2 || !this.#usesFilters) return best.probe;
 
-    for (const word of words) {
+    const step = Math.ceil(this.#slabs.length / SAMPLED_SLABS);
+    for (const word of this.#usesFilters && words.length > 1 ? words : []) {
       const probe = new Probe({ ...clue, words: [word, ...words.filter((it) => it !== word)] });
       let passed = 0;
-      for (let at = 0; at < SAMPLED_SLABS; at++)
-        if (this.#passes(probe, this.#slabs[Math.floor((at * this.#slabs.length) / SAMPLED_SLABS)]))
-          passed += 1;
+      for (let number = 0; number < this.#slabs.length; number += step) {
+        while (this.#turn.isOver()) yield;
+        if (this.#passes(probe, this.#slabs[number])) passed += 1;
+      }
       if (passed < best.passed) best = { probe, passed };
     }
-    return best.probe;
+    this.#probes.push(best.probe);
   }
 
   *#allTextsIn(slab: MessageSlab, isWanted: (it: Candidate) => boolean): Pausing<readonly Candidate[]> {
