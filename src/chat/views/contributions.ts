@@ -57,7 +57,6 @@ export function* contributionsOf(
   let upTo = after;
   for (let scanned = 0; scanned < MAX_SCANNED; scanned += budgets.batchLines) {
     const batch = nextIds(state, upTo, last);
-    if (batch.length === 0) return { ...found, upTo: last };
     yield* state.messages.cold.load(batch);
 
     for (const id of batch) {
@@ -66,17 +65,21 @@ export function* contributionsOf(
       upTo = id;
       if (found.lines.length + found.reactions.length >= MAX_FOUND) return { ...found, upTo };
     }
+    if (batch.length < budgets.batchLines) return { ...found, upTo: last };
   }
   return { ...found, upTo };
 }
 
-/** The next batch of IDs that may be stored. */
+/**
+ * The next batch of IDs that may be stored. It is short only at the end. `skipGap` crosses a long gap only if
+ * it is asked for one page after the other, so this must not look ahead into the next batch.
+ */
 function nextIds({ messages }: ChatState, after: number, last: number): readonly MessageId[] {
   const ids: MessageId[] = [];
-  let id = messages.skipGap(messageId(after + 1));
-  while (id <= last && ids.length < budgets.batchLines) {
+  while (ids.length < budgets.batchLines) {
+    const id = messages.skipGap(messageId((ids.at(-1) ?? after) + 1));
+    if (id > last) break;
     ids.push(id);
-    id = messages.skipGap(messageId(id + 1));
   }
 
   countEntries(ids.length);
