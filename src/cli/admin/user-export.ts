@@ -38,8 +38,8 @@ export async function printUserData(fetchPage: FetchPage, files: UserFiles | nul
 
     let lines = '';
     for (const record of page.records) {
-      const saved = files !== null && isFile(record) && { savedAs: await files.save(record) };
-      lines += `${jsonLine({ ...record, ...saved })}\n`;
+      const isToSave = files !== null && isFile(record);
+      lines += `${jsonLine(isToSave ? { ...record, savedAs: await files.save(record) } : record)}\n`;
     }
 
     // Wait for the reader before fetching more. `withCheckedOutput` decides whether an error is a failure.

@@ -6,7 +6,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../../status/node-status.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
-import { RequestError, requestHttp, failureReason, type HttpReply, type NodeAnswer } from './query-node.ts';
+import {
+  RequestError,
+  requestHttp,
+  failureReason,
+  sanitizedText,
+  type HttpReply,
+  type NodeAnswer,
+} from './query-node.ts';
 import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import { type ClusterAnswers, type ClusterOptions, queryCluster } from './query-cluster.ts';
@@ -101,11 +108,10 @@ async function send(
   }
 
   try {
-    // `json` sanitizes texts for printing. The other fields come from `exactJson`, because exported data must
-    // keep users' text exactly.
-    const { code, message } = reply.json() as AdminReply;
-    if (typeof code === 'string' && typeof message === 'string')
-      return { ...(reply.exactJson() as AdminReply), message };
+    // Only the message is sanitized for printing, because exported data must keep users' text exactly.
+    const answer = reply.exactJson() as AdminReply;
+    if (typeof answer.code === 'string' && typeof answer.message === 'string')
+      return { ...answer, message: sanitizedText(answer.message) };
   } catch {
     // Not a Conclave response. It is reported below.
   }

@@ -4,6 +4,7 @@
  * change something are generated in `operator-command-routes.ts`.
  */
 
+import type { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
@@ -166,10 +167,11 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
   app.post<NameInPath>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
     const { operator } = request;
-    const servePage = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
+    const servePage = async (subject: string, after: number): Promise<Readable> => {
       const page = await buildExportPage(subject, after);
       exportProgress.recordPage(operator, name, page.next);
-      return page;
+      void reply.type('application/json; charset=utf-8');
+      return bodyOf(streamPage(page));
     };
 
     // The page after the one that this operator read last needs no new entry in the audit log.
@@ -183,11 +185,7 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
       reply,
       ExportBody,
       () => ({ kind: 'export', name }),
-      async ({ subject }, { after }) => {
-        const page = await servePage(subject, after);
-        void reply.type('application/json; charset=utf-8');
-        return bodyOf(streamPage(page));
-      },
+      ({ subject }, { after }) => servePage(subject, after),
     );
   });
 }

@@ -14,7 +14,7 @@ import type { AccessViews } from '../../../chat/views/access-views.ts';
 import type { OwnFile } from '../../../chat/views/contributions.ts';
 import type { Line } from '../../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
-import { mapInSteps, sortInSteps } from '../../../chat/views/in-steps.ts';
+import { sortInSteps } from '../../../chat/views/in-steps.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { streamJsonList } from './json-stream.ts';
 
@@ -50,8 +50,16 @@ export class ExportPages {
 
 const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
 
-/** Messages per page. More would block the event loop for too long. */
-const LINES_PER_PAGE = 200;
+/**
+ * A page ends with the batch that reaches one of these limits. The first two bound its size to a few
+ * megabytes, and the third bounds the time until it is sent.
+ */
+const PAGE_LIMITS = { records: 10_000, characters: 1_000_000, ids: 25_000 };
+/**
+ * A page consists of batches, each of which is built in one turn. A batch lists its messages, then its
+ * reactions, then its files, so this number also decides the order of an export's records.
+ */
+const RECEIVED_PER_BATCH = 200;
 /** The rooms that are read before yielding to the event loop. */
 const ROOMS_PER_TURN = 200;
 
@@ -80,49 +88,78 @@ export function* exportPage(
   after: number,
 ): Pausing<ExportPage> {
   const { account } = person;
-  const accountData =
+  const records =
     after > NO_MESSAGE
       ? []
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   yield;
 
-  // Each of the two reads ends when it has enough. The page ends where the shorter one does.
   const { last } = conversations;
   const received = yield* conversations.linesAfter(account, after, {
-    max: LINES_PER_PAGE,
     of: 'all',
-    scanBudget: Infinity,
+    max: PAGE_LIMITS.records,
+    characters: PAGE_LIMITS.characters,
+    scanBudget: PAGE_LIMITS.ids,
   });
-  const own = yield* conversations.contributions(account, after, received.upTo);
-  yield;
 
-  // An own message that the account can still read is in both.
-  const linesById = new Map<number, Line>();
-  for (const line of [...own.lines, ...received.lines]) {
-    countEntries(1);
-    if (line.id <= own.upTo) linesById.set(line.id, line);
-  }
-  const lines = yield* sortInSteps([...linesById.values()], (a, b) => a.id - b.id);
+  let [upTo, receivedCount, characters] = [after, 0, 0];
+  const hasSpace = (): boolean =>
+    records.length < PAGE_LIMITS.records &&
+    characters < PAGE_LIMITS.characters &&
+    upTo - after < PAGE_LIMITS.ids;
 
-  const records = [
-    ...accountData,
-    ...(yield* mapInSteps(lines, messageRecord)),
-    ...(yield* mapInSteps(own.reactions, (reaction) => ({ kind: 'reaction', ...reaction }))),
-    ...(yield* mapInSteps(own.files, (file): FileRecord => ({ kind: 'file', ...file }))),
-  ];
-  return { records, next: own.upTo < last ? own.upTo : null, isComplete: true };
+  do {
+    // A batch ends with its last received line, or earlier if the account's own part is full first.
+    const candidates = received.lines.slice(receivedCount, receivedCount + RECEIVED_PER_BATCH);
+    const fullAt = candidates[RECEIVED_PER_BATCH - 1]?.id;
+    const own = yield* conversations.contributions(account, upTo, fullAt ?? received.upTo);
+    yield;
+
+    // The next page begins with a batch that this one would cut short, so that pages do not affect the order.
+    const isCutShort = fullAt === undefined && own.upTo === received.upTo && own.upTo < last;
+    if (isCutShort && upTo > after) break;
+
+    const receivedLines = candidates.filter(({ id }) => id <= own.upTo);
+    const lines = mergedLines(receivedLines, own.lines);
+    records.push(
+      ...lines.map(messageRecord),
+      ...own.reactions.map((reaction) => ({ kind: 'reaction', ...reaction })),
+      ...own.files.map((file): FileRecord => ({ kind: 'file', ...file })),
+    );
+
+    upTo = own.upTo;
+    receivedCount += receivedLines.length;
+    for (const { text } of lines) characters += text.length;
+  } while (upTo < received.upTo && hasSpace());
+
+  return { records, next: upTo < last ? upTo : null, isComplete: true };
 }
 
-const messageRecord = ({ kind: type, wallTimeMs, ...message }: Line): object => ({
+/** Sorts a batch's lines by ID. An own message that the account can still read is in both lists. */
+function mergedLines(received: readonly Line[], own: readonly Line[]): readonly Line[] {
+  countEntries(received.length + own.length);
+  const sorted = [...received, ...own].sort((a, b) => a.id - b.id);
+  return sorted.filter(({ id }, at) => id !== sorted[at - 1]?.id);
+}
+
+/** The fields are listed, because a spread is much slower. Undefined ones are left out of the JSON. */
+const messageRecord = (line: Line): object => ({
   kind: 'message',
-  ...message,
-  type,
-  at: new Date(wallTimeMs).toISOString(),
+  id: line.id,
+  conversation: line.conversation,
+  from: line.from,
+  about: line.about,
+  text: line.text,
+  flags: line.flags,
+  isAuthorGone: line.isAuthorGone,
+  isEdited: line.isEdited,
+  type: line.kind,
+  at: new Date(line.wallTimeMs).toISOString(),
 });
 
 /**
- * Streams a page as JSON, because the first page may list thousands of conversations. The first chunk lacks
- * its closing brace, so that `records` can follow.
+ * Streams a page as JSON, because it has thousands of records. The first chunk lacks its closing brace, so
+ * that `records` can follow.
  */
 export async function* streamPage({ records, ...rest }: ExportPage): AsyncGenerator<string> {
   yield JSON.stringify(rest).slice(0, -1);

@@ -9,6 +9,13 @@ import { TypingUsers } from '../../../chat/conversations/typing-users.ts';
 let users: TypingUsers;
 beforeEach(() => {
   users = new TypingUsers('ann', 'ben');
+  users.asNode({
+    kind: 'limit-chat',
+    storedMessages: 100_000,
+    memoryMB: null,
+    accounts: null,
+    mailboxMessages: null,
+  });
   users.type('ben', 'create|#den|invited');
   admitAnn();
 });
@@ -18,18 +25,24 @@ function admitAnn(): void {
   users.type('ann', 'join|#den');
 }
 
-function exported(): readonly Readonly<Record<string, unknown>>[] {
+const MAX_PAGES = 10;
+
+function exportedPages(): readonly ExportPage[] {
   const { machine } = users.chat;
-  const records: object[] = [];
+  const pages: ExportPage[] = [];
   for (let after: number | null = 0; after !== null;) {
+    if (pages.length === MAX_PAGES) throw new Error('The export does not end.');
     const page: ExportPage = withoutYielding(
       exportPage(machine.people().byName('ann')!, machine.conversations(), [], after),
     );
-    records.push(...page.records);
+    pages.push(page);
     after = page.next;
   }
-  return records.map((record) => ({ ...record }));
+  return pages;
 }
+
+const exported = (): readonly Readonly<Record<string, unknown>>[] =>
+  exportedPages().flatMap(({ records }) => records.map((record) => ({ ...record })));
 
 const exportedTexts = (): readonly unknown[] =>
   exported().flatMap(({ type, text }) => (type === 'text' ? [text] : []));
@@ -82,7 +95,7 @@ describe("a user's export", () => {
     expect(exported()).toContainEqual(expect.objectContaining({ conversation: `#~${number}`, text: 'mine' }));
   });
 
-  it('has each message once and in order, across pages and a second membership', () => {
+  it('has each message once and in order, across batches and a second membership', () => {
     const texts = Array.from({ length: 420 }, (_, at) => `text ${at}`);
     for (const text of texts.slice(0, 210)) users.type('ann', `3|#den|${text}`);
     users.type('ann', 'leave|#den');
@@ -92,5 +105,36 @@ describe("a user's export", () => {
       users.type(at % 2 === 0 ? 'ann' : 'ben', `3|#den|${text}`);
 
     expect(exportedTexts()).toEqual(texts);
+  });
+
+  it('ends after the gap in the IDs that a restore leaves, with and without messages behind it', () => {
+    const texts = Array.from({ length: 17_000 }, (_, at) => `text ${at}`);
+    for (const text of texts) users.type('ben', `3|#den|${text}`);
+    users.chat.machine.skipMessageNumbers(2 ** 40);
+    expect(exportedTexts()).toEqual(texts);
+
+    users.type('ann', '3|#den|after the restore');
+    expect(exportedTexts()).toEqual([...texts, 'after the restore']);
+  });
+
+  it('limits the size of a page of long messages, and lists reactions after every 200 lines', () => {
+    const ids = Array.from({ length: 1_500 }, () => {
+      users.type('ben', `3|#den|${'x'.repeat(1_500)}`);
+      const { last } = users.chat.machine.conversations();
+      if (last % 50 === 0) users.type('ann', `react|${last}|👍`);
+      return last;
+    });
+
+    const sizes = exportedPages().map((page) => JSON.stringify(page).length);
+    expect(Math.max(...sizes)).toBeLessThan(1_500_000);
+
+    const records = exported().filter(({ kind }) => kind === 'message' || kind === 'reaction');
+    expect(records.filter(({ type }) => type === 'text').map(({ id }) => id)).toEqual(ids);
+    const batches = records
+      .map(({ kind }) => (kind === 'message' ? 'm' : ' '))
+      .join('')
+      .trim()
+      .split(/ +/);
+    expect(batches.slice(0, -1).map(({ length }) => length)).toEqual(Array(7).fill(200));
   });
 });
