@@ -30,12 +30,11 @@ import type { RootlessThread } from '../model/threads.ts';
 import { WebhookBotsContext } from '../rooms/webhook-bots.ts';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageHeader } from './author.tsx';
+import { rowsAndSpacers, type DrawnRows, type PreparedRow } from './drawn-rows.tsx';
 import { Gutter, Message, Quote, quotedBy } from './message.tsx';
+import type { Watch } from './nearness.ts';
 import { RepliesButton, RepliesContext } from './reply-summary.tsx';
 import { Text } from './text.tsx';
-
-/** Observes whether an element is near the viewport. Returns a function that stops observing. */
-export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
 
 interface MessagePageProps {
   readonly page: Page;
@@ -58,6 +57,8 @@ interface MessagePageProps {
    */
   readonly rootless?: ReadonlyMap<number, RootlessThread>;
   readonly watch: Watch;
+  /** By default, all rows are drawn. */
+  readonly drawn?: DrawnRows | null;
   /** The messages that replies quote. */
   readonly quoted: ChatState['quoted'];
   /** The new texts of pending edits, by message ID. */
@@ -72,21 +73,27 @@ interface MessagePageProps {
  * same height is rendered.
  */
 export function MessagePage(props: MessagePageProps): JSX.Element {
-  const { page, before, targetId, watch, onFound } = props;
+  const { page, before, targetId, watch, drawn = null, onFound } = props;
   const element = useRef<HTMLOListElement>(null);
 
-  /** The height of the placeholder; null while the rows are rendered. */
-  const [height, setHeight] = useState<number | null>(null);
+  // A height that was measured with spacers no longer counts once all rows are drawn.
+  const hasAllRows = drawn === null;
+  const [placeholder, setPlaceholder] = useState<{ height: number; hasAllRows: boolean } | null>(null);
   useEffect(
     () =>
       element.current === null
         ? undefined
-        : watch(element.current, (near, measured) => setHeight(near ? null : measured)),
-    [watch],
+        : watch(element.current, (near, measured) =>
+            setPlaceholder(near ? null : { height: measured, hasAllRows }),
+          ),
+    [watch, hasAllRows],
   );
   // A different preceding line changes the layout of the first row. The measured height is then stale, and
   // would shift the viewport.
-  useLayoutEffect(() => setHeight(null), [before?.id]);
+  useLayoutEffect(() => setPlaceholder(null), [before?.id]);
+
+  /** The height of the placeholder; null while the rows are rendered. */
+  const height = placeholder?.hasAllRows === hasAllRows ? placeholder.height : null;
   const isPlaceholder = height !== null;
   const rows = useRows(props, isPlaceholder);
 
@@ -95,13 +102,13 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   useLayoutEffect(() => {
     if (targetLine === undefined) return;
     const row = element.current?.querySelector(`[data-id="${targetLine.id}"]`) ?? null;
-    if (row === null) setHeight(null);
+    if (row === null) setPlaceholder(null);
     else onFound(row, targetLine);
   }, [targetLine, isPlaceholder]);
 
   return (
     <ol class="lines" ref={element} style={height === null ? { height: '' } : { height: `${height}px` }}>
-      {rows}
+      {rows && rowsAndSpacers(rows, drawn)}
     </ol>
   );
 }
@@ -131,8 +138,8 @@ function useWebhookEvents(page: Page): Page {
   return useMemo(() => (bots.size === 0 ? page : { ...page, lines: page.lines.map(reword) }), [page, bots]);
 }
 
-/** Renders the rows of a page. They are memoized, which lets Preact skip diffing them. */
-function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[] | null {
+/** Prepares the rows of a page. They are memoized, which lets Preact skip diffing them. */
+function useRows(props: MessagePageProps, isPlaceholder: boolean): PreparedRow[] | null {
   const { before, me, receivedUpTo, firstUnread, isThread, rootless, quoted, edits, reactions } = props;
   const page = useWebhookEvents(props.page);
   const lines = shownLines({ ...props, page }, useContext(RepliesContext));
@@ -150,19 +157,23 @@ function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[]
   const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
 
   // The message below a divider must begin a new row.
-  const renderRows = (): JSX.Element[] =>
-    groupIntoRows(lines, firstReplyId ?? 0, firstUnreadHere).map((messages, index, allRows) => (
-      <Row
-        key={messages[0].id}
-        messages={messages}
-        before={allRows[index - 1]?.at(-1) ?? before}
-        isFirstUnread={messages[0].id === firstUnreadHere}
-        isFirstReply={messages[0].id === firstReplyId}
-        rootless={rootless?.get(messages[0].id)}
-        joinSentences={joinSentences}
-        shared={{ me, received, edits, quoted, reactions }}
-      />
-    ));
+  const renderRows = (): PreparedRow[] =>
+    groupIntoRows(lines, firstReplyId ?? 0, firstUnreadHere).map((messages, index, allRows) => ({
+      ids: messages.map(({ id }) => id),
+      takesSpace: joinSentences.get(messages[0].id) !== null,
+      element: (
+        <Row
+          key={messages[0].id}
+          messages={messages}
+          before={allRows[index - 1]?.at(-1) ?? before}
+          isFirstUnread={messages[0].id === firstUnreadHere}
+          isFirstReply={messages[0].id === firstReplyId}
+          rootless={rootless?.get(messages[0].id)}
+          joinSentences={joinSentences}
+          shared={{ me, received, edits, quoted, reactions }}
+        />
+      ),
+    }));
 
   // `lines` is a new array at each render, so `page.lines` and the IDs stand in for it as dependencies.
   const shownIds = lines.map(({ id }) => id).join();

@@ -6,7 +6,7 @@
  */
 
 import type { JSX, RefObject } from 'preact';
-import { useCallback, useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -18,8 +18,10 @@ import { lineBefore } from '../model/rows.ts';
 import { rootlessThreads } from '../model/threads.ts';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { useDrawnRows } from './drawn-rows.tsx';
 import { EndButton, UnreadButtons } from './jump-buttons.tsx';
-import { MessagePage, type Watch } from './message-page.tsx';
+import { MessagePage } from './message-page.tsx';
+import { useNearness, type Watch } from './nearness.ts';
 import type { ReadPosition } from './read-position.ts';
 import { RepliesContext } from './reply-summary.tsx';
 import { copyMessages, moveAmongMessages, onLongPress, openRowMenu } from './row-events.ts';
@@ -28,7 +30,7 @@ import { StickyDay } from './sticky-day.tsx';
 import { RefusedMessages, type Refusals, WaitingMessages, type WaitingRow } from './unsent-messages.tsx';
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
-const RENDER_MARGIN = '1200px 0px';
+const RENDER_MARGIN_PX = 1_200;
 /**
  * Loading pauses once this many comments (replies shown only in their thread) are loaded. They take no space
  * here, so the end of the list would stay near, and loading would go on. A button loads as many again.
@@ -77,9 +79,18 @@ export function Messages(props: MessagesProps): JSX.Element {
   const rootless = useMemo(() => rootlessThreads({ pages, older }, quoted), [pages, older, quoted]);
 
   const scroller = useRef<HTMLDivElement>(null);
-  const watch = useNearness(scroller);
+  const watch = useNearness(scroller, RENDER_MARGIN_PX);
   const { top, bottom, loadMoreControl } = useLoadingNearEnds(props, watch);
   const position = useScrollPosition(scroller, props);
+  const { drawn, drawAhead, drawAll } = useDrawnRows(scroller, {
+    pages,
+    firstUnread: readPosition.firstUnread,
+    targetId: position.targetId,
+    // A linked message is centered among its neighbors, and an excerpt has no scroll anchoring. A
+    // conversation of one page is too short for estimates to pay.
+    needsAllRows: route.line !== null || isExcerpt || (older === 'nothing' && pages.length <= 1),
+    watchAhead: watch,
+  });
 
   const openMenu = (row: HTMLElement): void => openRowMenu(row, allLines(pages), onMenu);
 
@@ -91,11 +102,16 @@ export function Messages(props: MessagesProps): JSX.Element {
         tabIndex={0}
         role="region"
         aria-label={say('messages')}
-        onScroll={position.onScroll}
+        onScroll={() => {
+          position.onScroll();
+          if (position.isMovedByUser()) drawAhead();
+        }}
         onWheel={position.markScrolled}
         onPointerDown={position.markScrolled}
         onKeyDown={(event) => {
           position.markScrolled();
+          // Keys move from row to row, select all, or scroll to an end, which an estimate would miss.
+          drawAll();
           moveAmongMessages(event, openMenu);
         }}
         onCopy={(event) => copyMessages(event, shown(me))}
@@ -117,6 +133,7 @@ export function Messages(props: MessagesProps): JSX.Element {
               keptId={route.line}
               rootless={rootless}
               watch={watch}
+              drawn={drawn}
               quoted={quoted}
               edits={edits}
               reactions={conversation.reactions}
@@ -183,10 +200,6 @@ function useLoadingNearEnds({ conversation, onOlder, onNewer }: MessagesProps, w
 
   const top = useRef<HTMLDivElement>(null);
   const bottom = useRef<HTMLDivElement>(null);
-  const [isTopNear, setIsTopNear] = useState(false);
-  const [isBottomNear, setIsBottomNear] = useState(false);
-  useEffect(() => (top.current === null ? undefined : watch(top.current, setIsTopNear)), [watch]);
-  useEffect(() => (bottom.current === null ? undefined : watch(bottom.current, setIsBottomNear)), [watch]);
 
   const [maxComments, setMaxComments] = useState(MAX_COMMENTS);
   const commentCount = useMemo(
@@ -195,15 +208,21 @@ function useLoadingNearEnds({ conversation, onOlder, onNewer }: MessagesProps, w
   );
   const mayLoad = commentCount < maxComments;
 
-  // Each new page changes one of these keys, so that loading goes on while that end is still near.
+  // Each new page changes one of these keys. That end is then measured anew, and loading goes on only if it
+  // is still near.
   const oldestPageKey = pages[0]?.key ?? 0;
   const newestPageKey = pages.at(-1)?.key ?? 0;
   useEffect(() => {
-    if (older === 'unknown' || (isTopNear && older === 'more' && mayLoad)) onOlder();
-  }, [isTopNear, isExcerpt, older, conversation.name, oldestPageKey, mayLoad]);
+    if (older === 'unknown') onOlder();
+  }, [older, isExcerpt, conversation.name, oldestPageKey]);
   useEffect(() => {
-    if (isExcerpt && isBottomNear && mayLoad) onNewer();
-  }, [isBottomNear, isExcerpt, newestPageKey, mayLoad]);
+    if (top.current === null || older !== 'more' || !mayLoad) return undefined;
+    return watch(top.current, (isNear) => isNear && onOlder());
+  }, [isExcerpt, older, conversation.name, oldestPageKey, mayLoad]);
+  useEffect(() => {
+    if (bottom.current === null || !isExcerpt || !mayLoad) return undefined;
+    return watch(bottom.current, (isNear) => isNear && onNewer());
+  }, [isExcerpt, conversation.name, newestPageKey, mayLoad]);
 
   const loadMoreControl = mayLoad ? (
     <Loading />
@@ -213,40 +232,4 @@ function useLoadingNearEnds({ conversation, onOlder, onNewer }: MessagesProps, w
     </button>
   );
   return { top, bottom, loadMoreControl };
-}
-
-/** Returns a function that observes whether an element of the scroller is near its viewport. */
-function useNearness(scroller: { readonly current: HTMLElement | null }): Watch {
-  const observer = useRef<IntersectionObserver | null>(null);
-  const watched = useMemo(() => new Map<Element, (near: boolean, height: number) => void>(), []);
-
-  useEffect(() => {
-    // Renders all pages for printing.
-    const renderAll = (): void => {
-      for (const notify of watched.values()) notify(true, 0);
-    };
-    addEventListener('beforeprint', renderAll);
-    return () => {
-      removeEventListener('beforeprint', renderAll);
-      observer.current?.disconnect();
-    };
-  }, []);
-
-  // The observer is created on first use, because its root exists only after the first render.
-  return useCallback((element, onMove) => {
-    observer.current ??= new IntersectionObserver(
-      (entries) => {
-        for (const { target, isIntersecting, boundingClientRect } of entries)
-          watched.get(target)?.(isIntersecting, boundingClientRect.height);
-      },
-      { root: scroller.current, rootMargin: RENDER_MARGIN },
-    );
-
-    watched.set(element, onMove);
-    observer.current.observe(element);
-    return () => {
-      watched.delete(element);
-      observer.current?.unobserve(element);
-    };
-  }, []);
 }

@@ -16,6 +16,7 @@ import { lastId, type Page } from '../model/history.ts';
 import type { Outgoing } from '../model/outgoing.ts';
 import { NOTHING_VISIBLE, hasUnreadBefore, lastReadId, type VisibleRange } from '../model/reading.ts';
 import { isIdle } from '../session/attention.ts';
+import { hasSpacerBelow } from './drawn-rows.tsx';
 import type { ReadPosition } from './read-position.ts';
 import { startArrowKeysAt } from './row-events.ts';
 import { useVisibleRows, type VisibleRows } from './visible-rows.ts';
@@ -62,6 +63,8 @@ interface ScrollPosition {
   /** Call this when the row of `targetId` has been rendered. */
   readonly onFound: (row: Element, line: ConversationLine) => void;
   readonly onScroll: () => void;
+  /** Whether a scroll event is the user's, and not the way to the first unread message. */
+  readonly isMovedByUser: () => boolean;
   /** Call this on any input with which the user may scroll. */
   readonly markScrolled: () => void;
   readonly scrollToEnd: () => void;
@@ -142,7 +145,10 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
     // In Safari, pages rendered on the way would interrupt a long smooth scroll.
     const isFar = isExcerpt || distanceFromEnd(scroller) > MAX_SMOOTH_PX;
     if (isFar) visibleRows.onJump();
-    scroller.current?.scrollTo({ top: 0, behavior: isFar ? 'instant' : 'smooth' });
+
+    // Rows that are drawn on the way would move the end.
+    const isSmooth = !isFar && scroller.current !== null && !hasSpacerBelow(scroller.current);
+    scroller.current?.scrollTo({ top: 0, behavior: isSmooth ? 'smooth' : 'instant' });
   };
 
   return {
@@ -152,6 +158,7 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
     reachedId: reached?.id ?? null,
     onFound,
     onScroll,
+    isMovedByUser: () => hasScrolled.current || firstUnread === 0,
     markScrolled,
     scrollToEnd,
   };
