@@ -5,10 +5,9 @@ import { RealCluster } from '../../test/support/real-cluster.ts';
 import { startChromium } from '../../test/web/browsers/installed-browsers.ts';
 import { fillFullChat, fillSmallChat, postUnreadMessages, type Chat } from './chats.ts';
 import type { Costs, PageRound, RunPage } from './page-report.ts';
-import { measureVisit, signIn } from './visit.ts';
+import { LAPTOP, measureVisit, signIn } from './visit.ts';
 
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
-const LAPTOP = { viewport: { width: 1280, height: 720 } };
 
 /** Visits the two chats by turns, under the newest rules, even if they are unreleased. */
 export const runPage: RunPage = async (rounds, say, signal) => {

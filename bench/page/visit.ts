@@ -12,6 +12,8 @@ import { until } from '../../test/support/until.ts';
 import type { Chat } from './chats.ts';
 import type { Costs } from './page-report.ts';
 
+export const LAPTOP = { viewport: { width: 1280, height: 720 } };
+
 /** The page is idle once it uses less than `IDLE_MS` in `QUIET_MS`, which outlasts its paced reloads. */
 const QUIET_MS = 1_200;
 const IDLE_MS = 10;
@@ -35,27 +37,13 @@ export async function signIn(context: BrowserContext, chat: Chat): Promise<void>
 
 /** Opens the chat in a new tab with an empty cache, and performs each action. */
 export async function measureVisit(context: BrowserContext, chat: Chat): Promise<Costs> {
-  const page = await context.newPage();
-  // A first page from the same origin starts the tab's process, which then stays the same.
-  await page.goto(`${originOf(chat)}/healthz`);
-  const devTools = await context.newCDPSession(page);
-  await devTools.send('Network.clearBrowserCache');
-  await devTools.send('Performance.enable');
+  const { page, devTools } = await openTab(context, chat);
 
   const [firstRoom = '', ...otherRooms] = chat.rooms;
-  const untilRoomShows = (room: string): Promise<void> =>
-    untilShown(page, `[data-conversation="${room}"] .message`);
-  const visitMs = await costOf(devTools, async () => {
-    await page.goto(`${originOf(chat)}/${conversationAddress(firstRoom)}`);
-    await untilRoomShows(firstRoom);
-  });
+  const visitMs = await costOf(devTools, () => loadRoom(page, chat, firstRoom));
 
   let switchesMs = 0;
-  for (const room of otherRooms)
-    switchesMs += await costOf(devTools, async () => {
-      await navigate(page, conversationAddress(room));
-      await untilRoomShows(room);
-    });
+  for (const room of otherRooms) switchesMs += await costOf(devTools, () => openRoom(page, room));
 
   // The text is erased again, so that the next round has no draft.
   const composer = page.getByRole('textbox', { name: /^Message to/ });
@@ -77,6 +65,42 @@ export async function measureVisit(context: BrowserContext, chat: Chat): Promise
     'opening Activity': activityMs,
   };
 }
+
+/** Begins in the first room, and returns what the first opening of each other one costs. */
+export async function measureOpenings(context: BrowserContext, chat: Chat): Promise<readonly number[]> {
+  const { page, devTools } = await openTab(context, chat);
+  const [firstRoom = '', ...otherRooms] = chat.rooms;
+  await costOf(devTools, () => loadRoom(page, chat, firstRoom));
+
+  const costsMs: number[] = [];
+  for (const room of otherRooms) costsMs.push(await costOf(devTools, () => openRoom(page, room)));
+
+  await page.close();
+  return costsMs;
+}
+
+async function openTab(context: BrowserContext, chat: Chat): Promise<{ page: Page; devTools: CDPSession }> {
+  const page = await context.newPage();
+  // A first page from the same origin starts the tab's process, which then stays the same.
+  await page.goto(`${originOf(chat)}/healthz`);
+  const devTools = await context.newCDPSession(page);
+  await devTools.send('Network.clearBrowserCache');
+  await devTools.send('Performance.enable');
+  return { page, devTools };
+}
+
+async function loadRoom(page: Page, chat: Chat, room: string): Promise<void> {
+  await page.goto(`${originOf(chat)}/${conversationAddress(room)}`);
+  await untilRoomShows(page, room);
+}
+
+async function openRoom(page: Page, room: string): Promise<void> {
+  await navigate(page, conversationAddress(room));
+  await untilRoomShows(page, room);
+}
+
+const untilRoomShows = (page: Page, room: string): Promise<void> =>
+  untilShown(page, `[data-conversation="${room}"] .message`);
 
 /** The processor time from the start of an action until the page is idle, in milliseconds. */
 async function costOf(devTools: CDPSession, action: () => Promise<void>): Promise<number> {
