@@ -105,9 +105,13 @@ const leader = (): Promise<readonly [Machine, string]> =>
 
 /** Checks that every message sent before, during and after the action arrives once and in order. */
 async function whileChatting(action: () => Promise<unknown>): Promise<void> {
-  const nodes = nodeMachines().map(([{ address }]) => `${address}:6666`);
+  // Beside TLS, the plain ports serve only the cluster's machines. Each has a self-signed certificate.
+  const certificates = await Promise.all([m1, m2, m3, spare].map((it) => it.run(`cat ${TLS}/cert.pem`)));
+  await spare.run(`echo '${certificates.join('\n')}' > /root/trusted.pem`);
+
+  const nodes = nodeMachines().map(([{ address }]) => `tls://${address}:6696`);
   const chatter = spare.start(
-    `/usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chatCount} ${nodes.join(' ')}`,
+    `env NODE_EXTRA_CA_CERTS=/root/trusted.pem /usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chatCount} ${nodes.join(' ')}`,
   );
 
   await chatter.untilPrinted('sending');
