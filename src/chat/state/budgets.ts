@@ -16,6 +16,8 @@ export const budgets = {
   searchedBytes: 256 * MIB,
   /** It stops after this many if the connection's next request waits. */
   hurriedBytes: 8 * MIB,
+  /** A search may read this many lines one by one, instead of scanning slabs. */
+  directLines: 1_000,
   /** Searches use no filters while all messages together have at most this many bytes. */
   unfilteredBytes: 16 * MIB,
   /** The most lines in one page of search results or of Activity, and in one page of a thread. */

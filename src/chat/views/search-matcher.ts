@@ -64,10 +64,10 @@ export class Matcher {
 
     const isWhole = !mayBePart(reader.head(id)?.kind ?? 'text', text);
     const ids = isWhole ? [id] : yield* this.#linesAround(id);
-    const texts: string[] = [];
+    const texts: (string | null)[] = [];
     for (const it of ids) {
       if (it !== id) while (reader.turn.isOver()) yield;
-      texts.push(it === id ? text : (this.#textOf(it) ?? ''));
+      texts.push(it === id ? text : this.#textOf(it));
     }
     this.#checked = ids;
 
@@ -78,7 +78,7 @@ export class Matcher {
     };
     if (!this.#words.every(has)) return null;
 
-    const result = ids[texts.findIndex((it) => it.includes(this.#words[0] ?? ''))] ?? id;
+    const result = ids[texts.findIndex((it) => it?.includes(this.#words[0] ?? ''))] ?? id;
     const line = yield* readWithoutBlocking(reader.state, () => reader.line(result));
     if (line === null) return null;
     if (line.wallTimeMs < this.#period.sinceMs || line.wallTimeMs >= this.#period.untilMs) return null;

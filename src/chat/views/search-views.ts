@@ -4,7 +4,7 @@
  * Messages are stored in blocks called slabs, and each slab knows the range of its IDs and times. A search
  * takes the slabs in the order of their newest lines. It asks each for its candidates, and has the `Matcher`
  * check those. The "frontier" is the newest line of the slabs that are left. A match above it is "settled",
- * and only settled matches are returned.
+ * and only settled matches are returned. If the searched conversations have few lines, it checks just those.
  *
  * A page ends when it is full, or when its slabs have cost too much. That cost does not depend on what any
  * text says, so neither does the cursor. A line's time and ID never change, so no page skips or repeats a
@@ -13,7 +13,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
-import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
+import type { ConversationIndex, MessageId } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import { buildHeap, takeLowest } from '../state/containers/min-heap.ts';
 import type { Candidate } from '../state/messages/search-texts.ts';
@@ -26,6 +26,7 @@ import type { Line } from './conversation-types.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 import { accessByName } from './room-views.ts';
 import { Matcher } from './search-matcher.ts';
+import { SearchScope } from './search-scope.ts';
 
 export interface SearchQuery {
   readonly terms: SearchTerms;
@@ -63,8 +64,8 @@ export interface TimeSearchPage {
  * be one of them, and the result another.
  */
 const SPREAD = MAX_CARRIED_FILES;
-/** For one slab, at most this many conversations are asked whether they have a line in it. */
-const MAX_ASKED = 8;
+/** Scanning a slab costs more than reading this many lines. */
+const LINES_PER_SLAB = 4;
 /** A page that ends early tries this many lines as its cursor. */
 const MAX_CURSOR_TRIES = 16;
 
@@ -102,16 +103,16 @@ function* scan(
   const access = query.conversation === null ? null : accessByName(reader, query.conversation);
   if (typeof access === 'string') return access;
 
-  // The list may change during a yield, so it is copied.
   const only = access?.conversation.index ?? null;
-  const conversations = only === null ? (yield* reader.conversations()).slice() : [only];
-  return yield* new Scan(reader, query, order, { conversations, only }).page();
+  return yield* new Scan(reader, query, order).page(only);
 }
 
-interface Scope {
-  readonly conversations: readonly ConversationIndex[];
-  /** The conversation that the query names, if any. */
-  readonly only: ConversationIndex | null;
+/** An item of a heap that returns the highest ID or time first. */
+interface Ranked<Value> {
+  readonly next: number;
+  /** No line of the messages that it may match has a higher ID or time. */
+  readonly ceiling: number;
+  readonly value: Value;
 }
 
 /** Collects one page of matches. */
@@ -119,69 +120,56 @@ class Scan {
   readonly #reader: MessageReader;
   readonly #query: TimeSearchQuery;
   readonly #order: Order;
-  readonly #conversations: readonly ConversationIndex[];
-  readonly #only: ConversationIndex | null;
   readonly #matcher: Matcher;
   /** The newest matches so far, newest first. One more than a page holds shows that there is another page. */
   readonly #matches: Line[] = [];
   /** A line from each of the last slabs that were searched. One of them can become the cursor. */
   readonly #passedLines: MessageId[] = [];
-  /** The position in `#conversations` of the one to ask next. */
-  #asked = 0;
 
-  constructor(reader: MessageReader, query: TimeSearchQuery, order: Order, { conversations, only }: Scope) {
+  constructor(reader: MessageReader, query: TimeSearchQuery, order: Order) {
     this.#reader = reader;
     this.#query = query;
     this.#order = order;
-    this.#conversations = conversations;
     this.#matcher = new Matcher(reader, query.terms, query);
-    this.#only = only;
   }
 
-  *page(): Pausing<TimeSearchPage> {
-    const { turn } = this.#reader;
+  /** @param only the conversation that the query names, if any. */
+  *page(only: ConversationIndex | null): Pausing<TimeSearchPage> {
+    const scope = yield* SearchScope.of(this.#reader, only);
     const isCovered = (it: Candidate): boolean =>
-      (this.#only === null || it.conversation === this.#only) && this.#mayCover(it, it);
-    const search = yield* this.#reader.searchSlabs(this.#matcher.clues(this.#only), isCovered);
+      (only ?? it.conversation) === it.conversation && this.#mayCover(it, it);
+    const search = yield* this.#reader.searchSlabs(this.#matcher.clues(only), isCovered);
     const slabs = yield* this.#newestFirst(search);
 
-    let cost = 0;
-    for (let top = takeLowest(slabs); top !== undefined; top = takeLowest(slabs)) {
-      while (turn.isOver()) yield;
-      const frontier = SPREAD - top.next;
-      if (this.#isFullAbove(frontier)) break;
-
-      const page = this.#shouldStop(cost) ? yield* this.#pageAbove(frontier) : null;
-      if (page !== null) return page;
-
-      if (!(yield* this.#mayHaveLinesIn(top.slab.range))) continue;
-      yield* this.#check(yield* search.candidatesIn(top.slab));
-      cost += top.slab.cost;
+    if (scope.lineCount <= Math.min(LINES_PER_SLAB * slabs.length, budgets.directLines)) {
+      for (const ids of scope.batches()) yield* this.#checkLines(ids);
+    } else {
+      const earlyPage = yield* this.#checkSlabs(scope, search, slabs);
+      if (earlyPage !== null) return earlyPage;
     }
 
     const found = this.#matches.slice(0, budgets.foundLines);
     return { found, next: found.length < this.#matches.length ? (found.at(-1) ?? null) : null };
   }
 
-  #shouldStop(cost: number): boolean {
-    const { isLate, delaysNext } = this.#query;
-    const budget = delaysNext?.() === true ? budgets.hurriedBytes : budgets.searchedBytes;
-    return cost >= budget || isLate?.() === true;
-  }
-
   /** A heap of the slabs that the query's cursor and dates cover. */
-  *#newestFirst(search: SlabSearch): Pausing<{ readonly next: number; readonly slab: SearchedSlab }[]> {
+  *#newestFirst(search: SlabSearch): Pausing<Ranked<SearchedSlab>[]> {
     const { turn } = this.#reader;
     const slabs = [];
     for (const slab of search.slabs()) {
       while (turn.isOver()) yield;
       countEntries(1);
       const { lowest, highest } = slab.range;
-      if (this.#mayCover(lowest, highest)) slabs.push({ next: -this.#order.keyOf(highest), slab });
+      if (this.#mayCover(lowest, highest)) slabs.push(this.#ranked(slab, highest));
     }
 
     yield* buildHeap(slabs, turn);
     return slabs;
+  }
+
+  #ranked<Value>(value: Value, newest: TimePosition): Ranked<Value> {
+    const key = this.#order.keyOf(newest);
+    return { next: -key, ceiling: key + SPREAD, value };
   }
 
   /** Whether the query may cover a message that has a line within these IDs and times. */
@@ -193,61 +181,67 @@ class Scan {
     return isInPeriod && (before === null || keyOf(lowest) - SPREAD <= keyOf(before));
   }
 
-  /** False if none of the searched conversations has a readable line with an ID in this range. */
-  *#mayHaveLinesIn(range: SearchedSlab['range']): Pausing<boolean> {
-    const { length } = this.#conversations;
-
-    // The conversation that had a line in the last slab is asked first, because it usually has one here too.
-    for (let tries = Math.min(length, MAX_ASKED); tries > 0; tries -= 1) {
+  /** Returns a page if it stops early, and null once the page is full or no slab is left. */
+  *#checkSlabs(
+    scope: SearchScope,
+    search: SlabSearch,
+    slabs: Ranked<SearchedSlab>[],
+  ): Pausing<TimeSearchPage | null> {
+    let cost = 0;
+    for (let top = takeLowest(slabs); top !== undefined; top = takeLowest(slabs)) {
       while (this.#reader.turn.isOver()) yield;
-      const id = this.#lastLineIn(range, this.#conversations[this.#asked]);
-      if (id !== NO_MESSAGE) {
-        if (this.#passedLines.push(id) > MAX_CURSOR_TRIES) this.#passedLines.shift();
-        return true;
-      }
-      this.#asked = (this.#asked + 1) % length;
+      const { ceiling: frontier, value: slab } = top;
+      if (this.#isFullAbove(frontier)) break;
+
+      const page = this.#shouldStop(cost) ? yield* this.#pageAbove(frontier) : null;
+      if (page !== null) return page;
+
+      const line = yield* scope.lineIn(slab);
+      if (line === 'none') continue;
+      if (line !== 'unknown') this.#passedLines.push(line);
+      if (this.#passedLines.length > MAX_CURSOR_TRIES) this.#passedLines.shift();
+
+      yield* this.#checkCandidates(yield* search.candidatesIn(slab));
+      // After an import, many slabs span the cursor's time. They bring no progress, so they cost nothing.
+      if (this.#isBeforeCursor(slab.range.highest)) cost += slab.cost;
     }
-    return length > MAX_ASKED;
+    return null;
   }
 
-  #lastLineIn(
-    { lowest, highest }: SearchedSlab['range'],
-    conversation: ConversationIndex | undefined,
-  ): MessageIdOrNone {
-    countEntries(1);
-    const access = conversation === undefined ? null : this.#reader.accessTo(conversation);
-    if (access === null) return NO_MESSAGE;
-
-    const [id] = this.#reader.state.conversations.lines
-      .of(access.conversation.index)
-      .before(highest.id + 1, 1);
-    return id !== undefined && id >= Math.max(lowest.id, access.readsFrom) ? id : NO_MESSAGE;
+  #shouldStop(cost: number): boolean {
+    const { isLate, delaysNext } = this.#query;
+    const budget = delaysNext?.() === true ? budgets.hurriedBytes : budgets.searchedBytes;
+    return cost >= budget || isLate?.() === true;
   }
 
   /** Checks a slab's candidates, newest first, until the rest are too old for this page. */
-  *#check(ofSlab: readonly Candidate[]): Pausing<void> {
-    const reader = this.#reader;
-    const candidates: { readonly next: number; readonly candidate: Candidate }[] = [];
-    for (const candidate of ofSlab) {
-      while (reader.turn.isOver()) yield;
+  *#checkCandidates(candidates: readonly Candidate[]): Pausing<void> {
+    const { turn } = this.#reader;
+    const heap: Ranked<MessageId>[] = [];
+    for (const candidate of candidates) {
+      while (turn.isOver()) yield;
       countEntries(1);
-      candidates.push({ next: -this.#order.keyOf(candidate), candidate });
+      heap.push(this.#ranked(candidate.id, candidate));
     }
-    yield* buildHeap(candidates, reader.turn);
+    yield* buildHeap(heap, turn);
 
-    while (candidates[0] !== undefined && !this.#isFullAbove(SPREAD - candidates[0].next)) {
+    while (heap[0] !== undefined && !this.#isFullAbove(heap[0].ceiling)) {
       // A batch is about as large as the page's remaining space, because each line may cost a read.
       const space = budgets.foundLines + SPREAD - this.#matches.length;
-      const size = Math.min(space, candidates.length, budgets.batchLines);
-      const batch = Array.from({ length: size }, () => takeLowest(candidates)?.candidate ?? []).flat();
-      yield* reader.load(batch.map(({ id }) => id));
+      const length = Math.min(space, heap.length, budgets.batchLines);
+      yield* this.#checkLines(Array.from({ length }, () => takeLowest(heap)?.value ?? []).flat());
+    }
+  }
 
-      for (const { id, conversation } of batch) {
-        while (reader.turn.isOver()) yield;
-        const line = yield* this.#matcher.match(id);
-        // A message that waits for its recipient is still stored after it has left the history.
-        if (line !== null && reader.state.conversations.lines.of(conversation).has(line.id)) this.#add(line);
-      }
+  *#checkLines(ids: readonly MessageId[]): Pausing<void> {
+    const reader = this.#reader;
+    while (reader.turn.isOver()) yield;
+    yield* reader.load(ids);
+
+    for (const id of ids) {
+      while (reader.turn.isOver()) yield;
+      const line = yield* this.#matcher.match(id);
+      if (line !== null) this.#add(line);
     }
   }
 
@@ -255,9 +249,9 @@ class Scan {
   #add(line: Line): void {
     const matches = this.#matches;
     if (!this.#isBeforeCursor(line)) return;
-    countEntries(1 + matches.length / SPREAD);
 
     const place = matches.findLastIndex((it) => this.#isOlder(line, it)) + 1;
+    countEntries(matches.length - place);
     if (matches[place]?.id === line.id) return;
     matches.splice(place, 0, line);
     matches.splice(budgets.foundLines + 1);

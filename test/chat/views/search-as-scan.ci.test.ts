@@ -98,11 +98,11 @@ function play(chat: FileChat, it: Step): void {
 }
 
 /** The results that bob should get, newest first. */
-function byScan(chat: FileChat, typed: string, verb: 'search' | 'find'): readonly number[] {
+function byScan(chat: FileChat, typed: string, verb: string, within: string): readonly number[] {
   const { words, from, hasFile } = searchTerms(typed.replace('has:link', ''));
   const needed = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
 
-  const messages = ['#hall', 'ann', 'bob'].flatMap((name) =>
+  const messages = (within === '' ? ['#hall', 'ann', 'bob'] : [within]).flatMap((name) =>
     wholeMessages(
       chat.history('bob', name).map((it) => ({ ...it, isContinued: !!(it.flags! & FLAG.continued) })),
     ),
@@ -125,11 +125,11 @@ function bySearch(
   chat: FileChat,
   typed: string,
   verb: string,
-  onPause = (): unknown => null,
+  { within = '', onPause = (): unknown => null } = {},
 ): readonly number[] {
   const ids: number[] = [];
   for (let cursor: string | undefined = ''; cursor !== undefined;) {
-    const { lines, end = '' } = chat.query('bob', `${verb}|${typed}||${cursor}`, { onPause });
+    const { lines, end = '' } = chat.query('bob', `${verb}|${typed}|${within}|${cursor}`, { onPause });
     ids.push(...lines.map((it) => parseInt(it)));
     cursor = end.split('|')[1];
   }
@@ -144,26 +144,36 @@ it('a search finds exactly what a plain scan finds, in the same order', () => {
     foundLines: fc.constantFrom(1, 3, 50),
     searchedBytes: fc.constantFrom(1, 20_000, 2 ** 28),
     unfilteredBytes: fc.constantFrom(0, 0, 2 ** 24),
+    directLines: fc.constantFrom(0, 1_000),
     turn: fc.constantFrom(8, 4_096),
   });
   const steps = fc.array(step, { maxLength: 60, size: 'max' });
 
   let results = 0;
   fc.assert(
-    fc.property(steps, steps, fc.array(query, { minLength: 8 }), sizes, (early, later, queries, small) => {
-      const chat = new FileChat();
-      for (const it of early) play(chat, it);
-      chat.restartWith('the history file');
-      for (const it of later) play(chat, it);
-      Object.assign(budgets, small);
+    fc.property(
+      steps,
+      steps,
+      fc.array(fc.tuple(query, fc.constantFrom('', '', '#hall', 'ann')), { minLength: 8 }),
+      sizes,
+      (early, later, queries, small) => {
+        const chat = new FileChat();
+        chat.type('ann', '3|bob|hello');
+        for (const it of early) play(chat, it);
+        chat.restartWith('the history file');
+        for (const it of later) play(chat, it);
+        Object.assign(budgets, small);
 
-      for (const typed of queries)
-        for (const verb of typed.includes('has:link') ? (['find'] as const) : (['search', 'find'] as const)) {
-          const expected = byScan(chat, typed, verb);
-          expect(bySearch(chat, typed, verb), `${verb}|${typed}`).toEqual(expected);
-          results += expected.length;
-        }
-    }),
+        for (const [typed, within] of queries)
+          for (const verb of typed.includes('has:link')
+            ? (['find'] as const)
+            : (['search', 'find'] as const)) {
+            const expected = byScan(chat, typed, verb, within);
+            expect(bySearch(chat, typed, verb, { within }), `${verb}|${typed}`).toEqual(expected);
+            results += expected.length;
+          }
+      },
+    ),
     { numRuns: randomRuns(100) },
   );
   expect(results).toBeGreaterThan(100);
@@ -175,7 +185,7 @@ it('finds a message that an edit moves to another slab during the search', () =>
   chat.pad().pad().restartWith('the history file');
 
   const edit = () => chat.do('ann', { kind: 'edit', message: messageId(id), text: 'black tea' });
-  expect(bySearch(chat, 'tea', 'find', edit)).toEqual([id]);
+  expect(bySearch(chat, 'tea', 'find', { onPause: edit })).toEqual([id]);
 });
 
 it('reads few slabs for a rare word, an author or a file', () => {
@@ -190,4 +200,19 @@ it('reads few slabs for a rare word, an author or a file', () => {
   for (const typed of ['xylophone', 'xyl', '---------- xylophone', 'from:ann', 'has:file'])
     expect(bySearch(chat, typed, 'find')).toEqual(typed.startsWith('-') ? [] : [id]);
   expect(reads).toBeLessThan(15);
+});
+
+it("costs a user with few lines, or only recent ones, nothing for other people's history", () => {
+  const stepsAfter = (pads: number, ownLines: number): number => {
+    const chat = new FileChat();
+    chat.type('bob', 'leave|#hall');
+    chat.repeat('ann', 20 * pads, `3|#hall|tea ${'-'.repeat(500)}`);
+    for (let room = 0; room < 12; room += 1) {
+      chat.type('bob', `create|#own${room}`);
+      chat.repeat('bob', ownLines, `3|#own${room}|cake`);
+    }
+    return chat.restartWith('the history file').query('bob', 'find|tea').steps;
+  };
+
+  for (const ownLines of [1, 100]) expect(stepsAfter(50, ownLines)).toBeLessThan(stepsAfter(1, ownLines) + 5);
 });

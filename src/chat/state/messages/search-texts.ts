@@ -14,7 +14,8 @@ import { NO_MESSAGE, accountIndex, conversationIndex, messageId } from '../../id
 import type { ConversationIndex, MessageId } from '../../ids.ts';
 import { containsLink, mayContainLink } from '../../text/has-link.ts';
 import { HAS_FILE, HAS_LINK, searchableText } from '../../text/search-terms.ts';
-import { decodeLine, isText, type LineKind, type TextOrigin } from './message-codec.ts';
+import { FLAG, decodeLine, decodeLineHead, isText } from './message-codec.ts';
+import type { LineHead, LineKind, StoredLine, TextOrigin } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
 import { addKey, filterBytes, hasKeys, hashOf, visitKeysOfLabel, visitKeysOfText } from './slab-filter.ts';
 
@@ -65,7 +66,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
 
   const labels = new Set<string>();
   let [row, end] = [TABLE_AT, 0];
-  for (const { line, offset, text } of rows) {
+  for (const { line, offset, text, mayHaveOthers } of rows) {
     const author = line.from.toLowerCase();
     end += Buffer.byteLength(text);
     bytes.writeDoubleLE(line.id, row + ID);
@@ -75,7 +76,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
     bytes.writeUInt32LE(line.conversation, row + CONVERSATION);
     bytes.writeUInt32LE(line.sender, row + SENDER);
     bytes.writeInt32LE(hashOf(author), row + AUTHOR);
-    bytes.writeUInt8(Number(mayBePart(line.kind, text)), row + MAY_BE_PART);
+    bytes.writeUInt8(Number(mayHaveOthers), row + MAY_BE_PART);
     row += ROW_BYTES;
 
     for (const mark of [NO_MARK, ...MARKS.filter((it) => text.includes(it))])
@@ -90,9 +91,11 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
 }
 
 interface Row {
-  readonly line: NonNullable<ReturnType<typeof decodeLine>>;
+  readonly line: StoredLine;
   readonly offset: number;
   readonly text: string;
+  /** False if the line is certainly a whole message. */
+  readonly mayHaveOthers: boolean;
 }
 
 function* rowsOf(slab: Uint8Array): Generator<Row> {
@@ -107,8 +110,23 @@ function* rowsOf(slab: Uint8Array): Generator<Row> {
 
     // No word contains a line break, so a match never spans two texts.
     const linkMark = mayContainLink(line.text) && containsLink(line.text) ? `${HAS_LINK}\n` : '';
-    yield { line, offset, text: `${searchableText(line.text)}\n${linkMark}` };
+    const text = `${searchableText(line.text)}\n${linkMark}`;
+    const mayHaveOthers =
+      mayBePart(line.kind, text) && (isContinued(line) || !beginsMessage(view, next, line.id + 1));
+    yield { line, offset, text, mayHaveOthers };
   }
+}
+
+const isContinued = ({ flags }: LineHead): boolean => (flags & FLAG.continued) !== 0;
+
+/** Whether the record at this offset has this ID, and does not continue the line before it. */
+function beginsMessage(slab: DataView, offset: number, id: number): boolean {
+  if (offset >= slab.byteLength) return false;
+
+  const record = newSlabRecord();
+  readRecord(slab, offset, slab.byteLength, record);
+  const head = record.id === id ? decodeLineHead(record) : null;
+  return head !== null && !isContinued(head);
 }
 
 /** A text that may belong to a match. Only reading its message tells. */
@@ -135,11 +153,13 @@ export interface Clue {
 export class Probe {
   readonly #needles: readonly Buffer[];
   readonly #authors: ReadonlySet<number>;
+  readonly #conversation: ConversationIndex | null;
   /** A slab needs all of these keys, and those of one author. */
   readonly #keys: number[] = [];
   readonly #keysOfAuthors: readonly (readonly number[])[];
 
   constructor({ words, authors, conversation }: Clue) {
+    this.#conversation = conversation;
     this.#needles = words.map((word) => Buffer.from(word));
     this.#authors = new Set(authors.map((name) => hashOf(name)));
 
@@ -184,6 +204,8 @@ export class Probe {
     const isCandidate = (row: number): boolean => {
       start = end;
       end = table.getUint32(row + END, true);
+      if (this.#conversation !== null && table.getUint32(row + CONVERSATION, true) !== this.#conversation)
+        return false;
       if (first !== undefined && !hasWord(first, 0)) return false;
       if (this.#authors.size > 0 && !this.#authors.has(table.getInt32(row + AUTHOR, true))) return false;
       return table.getUint8(row + MAY_BE_PART) !== 0 || this.#needles.every(hasWord);

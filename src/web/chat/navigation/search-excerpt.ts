@@ -1,11 +1,13 @@
 /* Chooses the part of a message that a search result shows, and finds the hits in it. */
 
-import { foldForSearch, foldWithOffsets, withPercentsDecoded } from '../../../chat/text/search-terms.ts';
+import {
+  foldForSearch,
+  foldWithOffsets,
+  searchTerms,
+  takeLinkFilter,
+  withPercentsDecoded,
+} from '../../../chat/text/search-terms.ts';
 
-/** Search filters, which are not highlighted in the results. */
-const FILTER = /^(?:from|in|after|before|has):/;
-/** A quoted phrase, or a word. `foldForSearch` has turned all kinds of quotation marks into `"`. */
-const TERM = /"([^"]+)"|\S+/g;
 const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
 /** Few lines are shown, so a text with its first hit beyond this offset starts shortly before that. */
 const MAX_HIT_OFFSET = 60;
@@ -19,6 +21,7 @@ export interface ExcerptPart {
  * Splits a message into its hits and the text between them.
  * @param shown the message as plain text.
  * @param source the message as it was written. It is used if only it has a hit, as in a link's address.
+ * @param query the words and filters that the node has got.
  */
 export function excerptOf(shown: string, source: string, query: string): readonly ExcerptPart[] {
   const pattern = termsPattern(query);
@@ -42,8 +45,7 @@ export function excerptOf(shown: string, source: string, query: string): readonl
 
 /** A pattern that matches any word or phrase of the query, in folded text. Null if it has none. */
 function termsPattern(query: string): RegExp | null {
-  const terms = Array.from(foldForSearch(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word);
-  const words = terms.filter((word) => word !== '' && !FILTER.test(word));
+  const { words } = searchTerms(takeLinkFilter(query).otherTerms);
   if (words.length === 0) return null;
 
   const escaped = words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&'));

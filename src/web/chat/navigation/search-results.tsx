@@ -30,7 +30,7 @@ import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx
 import { MessageEntry } from './message-entry.tsx';
 import { excerptOf } from './search-excerpt.ts';
 import { SearchFilters } from './search-filters.tsx';
-import { filterWarnings, search, type SearchOutcome } from './search.ts';
+import { filterWarnings, search, searchArguments, type SearchOutcome } from './search.ts';
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
@@ -141,6 +141,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   // The messages of a query arrive later than its rooms, and replace the list once more.
   const list = useScrollToTop<HTMLDivElement>(`${query}\n${searched?.query}`);
 
+  const [sentTerms = ''] = searchArguments(query, state).split('|');
   const shown = (name: string): string => shownName(state.people, name);
   return (
     <section class="conversation results" aria-label={say('searchResults')} hidden={isHidden}>
@@ -189,7 +190,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                   <HighlightedText
                     text={plainTextWithNames(localText(state, { ...line, text: textWithEmoji(line) }), shown)}
                     source={line.text}
-                    query={query}
+                    query={sentTerms}
                   />
                 </span>
               </MessageEntry>

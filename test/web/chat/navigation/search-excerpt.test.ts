@@ -57,3 +57,9 @@ it("shows the message as it was written if the hit is in a link's address", () =
   expect(marked('https://a.example/M%C3%A4rz', 'märz')).toBe('https://a.example/[März]');
   expect(marked('menu', 'from:ann', '**menu**')).toBe('menu');
 });
+
+it('marks what a node searches as text, also if it looks like a filter', () => {
+  expect(marked('green tea after:lunch', '"green  tea" after:lunch from:ann has:link')).toBe(
+    '[green tea] [after:lunch]',
+  );
+});
