@@ -121,8 +121,8 @@ describe('history file', () => {
     const ann = await logInAnn('n3');
     const logStart = cluster.linesOf('n3').length;
     writeFileSync(faultFile('n3', 'damaged'), '');
-    // Each search matches old messages, so it reads the file.
-    for (let search = 0; search < 20; search++) ann.send(`search|${search} xxx`);
+    // Each search matches an old message and less than a page of newer ones, so it reads the file.
+    for (let search = 100; search < 120; search++) ann.send(`search|${search} xxx`);
     expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
     expect(cluster.process('n3').failure?.sentence).toMatch(/history file \(wrong checksum/);
     // The node prints no stack trace.
