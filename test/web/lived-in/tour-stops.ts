@@ -30,6 +30,9 @@ export const NOT_VISITED = {
   Menu: 'is the frame of other menus',
   CodeDialog: 'needs a second factor, and shows nothing that grows with the chat',
   PendingAddress: 'needs single sign-on, and shows one sentence',
+  LinkDialog: 'needs single sign-on, and shows one field',
+  PendingDeletion: 'needs single sign-on, and shows a part of Settings',
+  UnusedInvitation: 'needs a link that reloads the page, and shows one sentence',
   PendingAppPassword: 'needs single sign-on, and shows a part of Settings',
 };
 
