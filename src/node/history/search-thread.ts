@@ -6,4 +6,7 @@
 import { parentPort } from 'node:worker_threads';
 import { searchTextsOf } from '../../chat/state/messages/search-texts.ts';
 
-parentPort?.on('message', (slab: Uint8Array) => parentPort?.postMessage(searchTextsOf(slab), []));
+parentPort?.on('message', (slab: Uint8Array) => {
+  const searchTexts = searchTextsOf(slab);
+  parentPort?.postMessage(searchTexts, [searchTexts.buffer]);
+});

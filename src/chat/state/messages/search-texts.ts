@@ -52,8 +52,8 @@ const inConversation = (index: ConversationIndex, mark: string): string => `${ma
 export const mayBePart = (kind: LineKind, searchable: string): boolean =>
   kind !== 'text' || searchable.includes(HAS_FILE);
 
-/** Builds the search texts from the records of a slab. */
-export function searchTextsOf(slab: Uint8Array): Uint8Array {
+/** Builds the search texts from the records of a slab. They have a buffer of their own. */
+export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
   const rows = [...rowsOf(slab)];
   const texts = rows.map(({ text }) => text).join('');
   const filterEnd = filterBytes(slab.length);
