@@ -16,9 +16,8 @@ const tier = process.env['TEST_TIER'] ?? 'quick';
 const files = filesToRun(tier, process.argv);
 const project = (name: Project) => ({ name, include: files.filter((file) => projectOf(file) === name) });
 
-/** From version 22.18, Node runs TypeScript itself, and faster than Vite's module runner. JSX needs Vite. */
-const nodeRunsTypeScript = 'typescript' in process.features && process.features.typescript;
-const runByNode = { experimental: { viteModuleRunner: !nodeRunsTypeScript, nodeLoader: false } };
+/** Node runs TypeScript itself, and faster than Vite's module runner. JSX needs Vite. */
+const runByNode = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 /** Real clusters have real timeouts, so they do not share the cores with simulations. */
 const afterTheOthers = { sequence: { groupOrder: 1 } };
 /** `--maxWorkers` changes only the root's number, so a project must not inherit a copy. 0 unsets it. */

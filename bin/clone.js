@@ -17,10 +17,10 @@ export const currentFile = (root) => join(root, 'dist/current.json');
 
 /** Returns the file to import. Registers the TypeScript loader if that is a source file. */
 export async function programInClone(root) {
-  // Node 20 has no compile cache. Its default folder is not used, because other users can create that folder
-  // first. A node has its own folder, because it compiles the same files with other flags than a command.
+  // The compile cache's default folder is not used, because other users can create that folder first. A node
+  // has its own folder, because it compiles the same files with other flags than a command.
   const cache = process.argv[2] === 'node' ? 'conclave/node' : 'conclave/command';
-  module.enableCompileCache?.(join(root, 'node_modules/.cache', cache));
+  module.enableCompileCache(join(root, 'node_modules/.cache', cache));
   if (isBuilt(root)) return join(root, PROGRAM);
   (await import('./typescript.js')).registerTypeScript();
   return join(root, SOURCE);

@@ -1,9 +1,6 @@
-/**
- * An error message if the program cannot run on this version of Node.js, otherwise null. It must accept all
- * of `engines` in package.json. It also accepts 22.6 to 22.11, where nodes run but the tests' tools don't.
- */
+/** An error message if `engines` in package.json excludes this version of Node.js, otherwise null. */
 export function whyUnsupported(version) {
   const [major, minor] = version.split('.').map(Number);
-  if (major === 20 ? minor >= 19 : major > 22 || (major === 22 && minor >= 6)) return null;
-  return `Node.js ${version} is not supported (supported: 20.19 or a later 20, and 22.12 or later). Install 24 or 26 from https://nodejs.org.`;
+  if (major > 26 || (major === 26 && minor >= 1)) return null;
+  return `Node.js ${version} is not supported. Install 26.1 or later from https://nodejs.org.`;
 }

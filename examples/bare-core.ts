@@ -1,6 +1,6 @@
 // The Raft algorithm alone. Three cores elect a leader and commit commands. One queue of inputs stands in for
 // their clock, network and disks.
-// Run it: node --import tsx examples/bare-core.ts (in a clone)
+// Run it: node examples/bare-core.ts (in a clone)
 import {
   NO_INDEX,
   NO_TERM,

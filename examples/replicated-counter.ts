@@ -1,6 +1,6 @@
 // A counter on three replicas in one process. Any replica can add, all agree on the sum, and it survives a
 // restart.
-// Run it: node --import tsx examples/replicated-counter.ts FOLDER (in a clone)
+// Run it: node examples/replicated-counter.ts FOLDER (in a clone)
 import { join } from 'node:path';
 import {
   bodyOf,

@@ -25,11 +25,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { node: 20.19.0, script: test }
-          - { node: 22.12.0, script: test }
-          - { node: 24, script: test }
+          - { node: 26.1.0, script: test }
           - { node: 26, script: test }
-          - { node: 24, script: 'test:ci' }
+          - { node: 26, script: 'test:ci' }
     # Some tests of `test:ci` need Debian's Chromium, and root.
     container:
       image: buildpack-deps:bookworm

@@ -26,7 +26,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
           # A release uses nothing that another run could have written.
           package-manager-cache: false
       - name: Install the program that strips Node.js for arm64

@@ -31,8 +31,8 @@ const withoutLanguages = {
 };
 
 /**
- * Loads `node:http` with `require`. An `import` reads all of its exports, and from Node 22 on, the getter of
- * `WebSocket` then loads Node's whole HTTP client, which takes a tenth of a command's processor time.
+ * Loads `node:http` with `require`. An `import` reads all of its exports, and the getter of `WebSocket`
+ * then loads Node's whole HTTP client, which takes a tenth of a command's processor time.
  */
 const requireHttp = {
   name: 'require-http',
@@ -75,7 +75,7 @@ export async function bundle(root, entries) {
     platform: 'node',
     // Prefers a package's ES module build.
     mainFields: ['module', 'main'],
-    target: 'node20.19',
+    target: 'node26.1',
     tsconfigRaw: {},
     legalComments: 'none',
     // `debug` loads it only if it is there, and here a development tool happens to install it.

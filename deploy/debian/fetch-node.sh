@@ -2,10 +2,10 @@
 # The two ways in which pack.sh gets Node.js. Each takes an empty FOLDER and a PLATFORM such as linux-x64.
 # It leaves four files in the folder: bin/node, LICENSE, `version`, and `origin`, which describes the source.
 
-# Node.js 24 gets security fixes until April 2028. Each build takes its newest release.
-node_line=24
+# Node.js 26 gets security fixes until April 2029. Each build takes its newest release.
+node_line=26
 # Old releases keep their valid signatures, so a mirror could offer one with known holes as the newest.
-oldest_node=24.24.0
+oldest_node=26.15.1
 
 fail() { printf 'pack.sh: %s\n' "$*" >&2 && exit 1; }
 

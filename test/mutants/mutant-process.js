@@ -1,8 +1,6 @@
 // The child process of `CopyRunner`. It runs the seeds that its parent sends, on the source of a project
 // copy.
 import process from 'node:process';
+import { serveRuns } from './serve-runs.ts';
 
-// Where Node strips types itself, it loads a new copy much faster than tsx, whose cache goes by path.
-if (!process.features.typescript) (await import('tsx/esm/api')).register();
-const { serveRuns } = await import('./serve-runs.ts');
 await serveRuns(process.argv[2]);

@@ -49,7 +49,7 @@ export class PlayerProcess {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
+      target: 'node26',
       // Prefers ES modules, because the CommonJS builds of some packages load files at run time.
       mainFields: ['module', 'main'],
       banner: { js: REQUIRE },

@@ -31,7 +31,7 @@ export async function compileMachine(): Promise<(early: ReplayedFeature | null) 
     bundle: true,
     format: 'iife',
     globalName: 'loaded',
-    target: 'node20',
+    target: 'node26',
     tsconfigRaw: {},
     plugins: [withEarlyFeature],
   });

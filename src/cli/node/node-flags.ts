@@ -38,11 +38,9 @@ export function runtimeFlags(): readonly string[] {
 /**
  * Makes V8 optimize functions after an eighth of the default number of calls. With few messages in flight, a
  * function runs only a few hundred times a second. By default it would stay slow for minutes, with the
- * compiler busy throughout. The flag for this differs between V8 11, which Node.js 20 has, and later ones.
+ * compiler busy throughout.
  */
-export const OPTIMIZE_EARLY = process.versions.v8.startsWith('11.')
-  ? '--interrupt-budget=8000'
-  : '--invocation-count-for-turbofan=375';
+export const OPTIMIZE_EARLY = '--invocation-count-for-turbofan=375';
 
 /**
  * Environment variables that tune glibc's allocator. In order, they make it:
@@ -72,7 +70,7 @@ export interface ExecProcess {
   readonly argv: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly send?: unknown;
-  /** Replaces this process's program. Available from Node.js 22.15 on, and not on every system. */
+  /** Replaces this process's program. Not every system has it. */
   execve?(file: string, args: readonly string[], env: NodeJS.ProcessEnv): void;
 }
 

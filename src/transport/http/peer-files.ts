@@ -186,7 +186,7 @@ export class PeerFilesServer {
 
     response.setHeader(UPLOAD_HEADER, encodeURIComponent(JSON.stringify(file.upload)));
     response.setHeader('content-length', file.upload.bytes);
-    // From Node 24 on, `pipeline` leaves its source open if the peer has already disconnected.
+    // `pipeline` leaves its source open if the peer has already disconnected.
     await pipeline(file.body, response).finally(() => file.body.destroy());
   }
 }

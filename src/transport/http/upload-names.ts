@@ -33,9 +33,7 @@ function decodeWords(name: string): string | null {
   // counts for all.
   const bytes = Buffer.concat(words.map(([, , encoding = '', text = '']) => bytesOf(encoding, text)));
   try {
-    const decoder = new TextDecoder(words[0]?.[1]);
-    // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
-    return decoder.decode(bytes, { stream: true }) + decoder.decode();
+    return new TextDecoder(words[0]?.[1]).decode(bytes);
   } catch {
     // The charset is unknown.
     return null;

@@ -89,7 +89,7 @@ class Tunnels extends Pool {
   readonly #opening = new Set<URL>();
 
   constructor(origin: string, options: AgentOptions) {
-    // The library would pass a proxy's IP address as the TLS server name, which Node 26 refuses. Without a
+    // The library would pass a proxy's IP address as the TLS server name, which Node refuses. Without a
     // name, the connector derives the right one.
     const connector = buildConnector(connectOptionsOf(options));
     super(origin, {

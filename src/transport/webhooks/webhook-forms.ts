@@ -91,9 +91,7 @@ export function decode(bytes: Buffer, contentType: string): string {
   const guessedCharset = isMostlyUtf8 ? 'utf-8' : 'latin1';
   const declaredCharset = /charset="?([\w-]+)/i.exec(contentType)?.[1];
   try {
-    const decoder = new TextDecoder(declaredCharset ?? guessedCharset);
-    // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
-    return decoder.decode(bytes, { stream: true }) + decoder.decode();
+    return new TextDecoder(declaredCharset ?? guessedCharset).decode(bytes);
   } catch {
     // The declared charset is unknown.
     return decode(bytes, '');

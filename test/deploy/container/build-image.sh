@@ -17,7 +17,7 @@ podman() {
     --cgroup-manager cgroupfs --events-backend none "$@"
 }
 
-# A stand-in for node:24-slim from this machine's files: Node.js and npm in /usr/local, and the user `node`.
+# A stand-in for node:26-slim from this machine's files: Node.js and npm in /usr/local, and the user `node`.
 (
   cd "$folder/base"
   mkdir -p etc root home/node tmp usr/{bin,lib,lib64} usr/local/{bin,lib/node_modules} var/{lib,backups}
@@ -27,16 +27,10 @@ podman() {
   printf 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n' > etc/passwd
   printf 'root:x:0:\nnode:x:1000:\n' > etc/group
 
-  # The image needs Node.js 24. If this machine runs another version, npm supplies the binary.
-  if [[ $(node --version) == v24.* ]]; then
-    node=$(node -p process.execPath)
-    cp "$node" usr/local/bin/node
-    # Some builds, such as conda-forge's, load their own libraries from ../lib.
-    ldd "$node" | awk '$3 ~ "/bin/[.][.]/lib/" { print $3 }' | xargs -r cp -t usr/local/lib
-  else
-    package=$(npm pack --loglevel=error --pack-destination "$folder" "node-linux-$(node -p process.arch)@24")
-    tar -C usr/local --strip-components=1 --no-same-owner -xzf "$folder/$package" package/bin/node
-  fi
+  node=$(node -p process.execPath)
+  cp "$node" usr/local/bin/node
+  # Some builds, such as conda-forge's, load their own libraries from ../lib.
+  ldd "$node" | awk '$3 ~ "/bin/[.][.]/lib/" { print $3 }' | xargs -r cp -t usr/local/lib
   cp -rL "$(dirname "$(realpath "$(command -v npm)")")/.." usr/local/lib/node_modules/npm
   ln -s ../lib/node_modules/npm/bin/npm-cli.js usr/local/bin/npm
 

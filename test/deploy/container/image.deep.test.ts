@@ -208,7 +208,7 @@ describe.runIf(skipReason === null)(
       expect(engine.image.Config.Env.filter((entry) => !/^(PATH=|CONCLAVE_)/.test(entry))).toEqual([]);
     });
 
-    it('starts one node without root, configuration or arguments, on Node.js 24', async () => {
+    it('starts one node without root, configuration or arguments, on Node.js 26', async () => {
       const [run = '', status = ''] = commandsOf('One container');
       await docker.type(run);
       await untilRunning();

@@ -466,7 +466,7 @@ describe.runIf(skipReason === null)(
 
         // A version ends with that of the bundled Node.js. The final ".1" marks next.deb.
         expect(await m3.run("dpkg-query --show --showformat '${Version}' conclave")).toMatch(
-          /\+node24\.\d+\.\d+\.1$/,
+          /\+node26\.\d+\.\d+\.1$/,
         );
       },
     );

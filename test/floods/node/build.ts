@@ -42,7 +42,7 @@ export async function buildNode(folder: string): Promise<string> {
     mainFields: ['module', 'main'],
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     // V8 keeps the source in the heap, which every measurement has to traverse.
     minifyWhitespace: true,
     banner: { js: REQUIRE },

@@ -1,6 +1,6 @@
 /*
- * The tests that StrykerJS runs against each mutant. docs/testing.md has the command. Stryker needs Node 22
- * or later, works on a copy of the project, and gates nothing.
+ * The tests that StrykerJS runs against each mutant. docs/testing.md has the command. Stryker works on a copy
+ * of the project, and gates nothing.
  *
  * It uses the quick tests of Raft's core, driver, storage and codec, or their CI tests with `TEST_TIER=ci`.
  * `TEST_SUITE=links` selects the links' tests instead, for `--mutate 'src/transport/peers/*.ts'`. Without

@@ -40,7 +40,7 @@ export async function bundleProgram(
     mainFields: ['module', 'main'],
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     tsconfigRaw: {},
     banner: { js: REQUIRE },
     legalComments: 'none',
