@@ -20,8 +20,6 @@ const project = (name: Project) => ({ name, include: files.filter((file) => proj
 const runByNode = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 /** Real clusters have real timeouts, so they do not share the cores with simulations. */
 const afterTheOthers = { sequence: { groupOrder: 1 } };
-/** `--maxWorkers` changes only the root's number, so a project must not inherit a copy. 0 unsets it. */
-const workersOfRoot = { maxWorkers: 0 };
 
 /** The file for a JSON report, which CI and the deep run read. */
 const report = process.env['TEST_REPORT'] ?? '';
@@ -61,7 +59,7 @@ export default defineConfig({
         setupFiles: ['test/support/every-chat-in-a-file.ts'],
         env: { TEST_DEPTH: 'default' },
       },
-    ].map((test) => ({ extends: true as const, test: { ...test, ...workersOfRoot } })),
+    ].map((test) => ({ extends: true as const, test })),
     coverage: { provider: 'v8', reporter: ['text-summary', 'html'], include: ['src/**/*.ts'] },
   },
 });

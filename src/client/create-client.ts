@@ -306,7 +306,7 @@ export class NodeConnection implements Connection {
     this.#socket.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
 
     this.#socket.on(secure === 'tls' ? 'secureConnect' : 'connect', () => this.#listener?.opened());
-    this.#socket.on('data', (bytes) => {
+    this.#socket.on('data', (bytes: Buffer) => {
       this.#firstBytes ??= bytes;
       this.#listener?.received(bytes);
     });

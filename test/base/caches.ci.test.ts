@@ -6,7 +6,7 @@
  * The calls are `set(key, value, owner)` and `get(key, owner)`. Here each value is its own size in bytes.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allMeters, BoundedCache } from '../../src/base/caches.ts';
 import { collectGarbage } from '../support/heap.ts';
@@ -24,7 +24,7 @@ function cacheOfSizes(limitBytes = LIMIT_BYTES) {
 const keys = (count: number): number[] => Array.from({ length: count }, (_, key) => key);
 
 describe('BoundedCache', () => {
-  it('keeps the most recently set keys that fit its bound (property)', () => {
+  it('keeps the most recently set keys that fit its bound (property)', async () => {
     const situations = new Situations('an eviction', 'a deletion after an eviction', 'a refill');
     const step = fc.tuple(fc.constantFrom('set', 'set', 'delete'), fc.nat({ max: 9 }));
     const capacities = fc.integer({ min: 1, max: 5 });
@@ -53,17 +53,17 @@ describe('BoundedCache', () => {
         expect(new Set(keys(10).filter((one) => cache.get(one) !== undefined))).toEqual(new Set(expected));
       }
     });
-    assertCovering(property, 100, situations.reached);
+    await assertCovering(property, 100, situations.reached);
   });
 
-  it('meters every entry, stays within its bound, and never evicts the entry just set (property)', () => {
+  it('meters every entry, stays within its bound, and never evicts the entry just set (property)', async () => {
     const entry = fc.record({
       owner: fc.nat({ max: 7 }),
       key: fc.nat({ max: 4 }),
       bytes: fc.integer({ min: 1, max: 6_000 }),
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { minLength: 20, maxLength: 60 }), (entries) => {
         const { cache, meter } = cacheOfSizes();
         for (const { owner, key, bytes } of entries) {

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Deque } from '../../src/base/deque.ts';
 import { Situations } from '../support/generated-runs.ts';
 import { assertCovering } from '../support/assert-covering.ts';
 
 describe('Deque', () => {
-  it('behaves like an array under push and shift (property)', () => {
+  it('behaves like an array under push and shift (property)', async () => {
     const situations = new Situations('growth after shifts', 'a refill after growth', 'a shift when empty');
     // A positive step pushes that many numbers. A negative one shifts that many, or tries to.
     const steps = fc.array(fc.integer({ min: -300, max: 300 }), { maxLength: 40 });
@@ -37,7 +37,7 @@ describe('Deque', () => {
         expect(deque.at(-1)).toBeUndefined();
       }
     });
-    assertCovering(property, 30, situations.reached);
+    await assertCovering(property, 30, situations.reached);
   });
 
   it('lists its items in order after the ring buffer wraps, and is empty after clear()', () => {

@@ -4,7 +4,7 @@
  * `TEST_SEED` selects other runs.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FairQueue, SOURCE_BYTES, type FairQueueOptions, type Source } from '../../src/base/fair-queue.ts';
 import { reachableBytes } from '../support/heap.ts';
@@ -245,7 +245,7 @@ const SITUATIONS = [
 ];
 
 describe('FairQueue', () => {
-  it('drops the same items as the model, and gives the same turns', () => {
+  it('drops the same items as the model, and gives the same turns', async () => {
     const reached = new Set<string>();
     const steps = fc.array(step, { maxLength: 80, size: 'max' });
 
@@ -271,7 +271,7 @@ describe('FairQueue', () => {
       expect(queue.meter.bytes).toBe(0);
     });
 
-    assertCovering(property, 900, () =>
+    await assertCovering(property, 900, () =>
       Object.fromEntries(SITUATIONS.map((name) => [name, reached.has(name)])),
     );
   });

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Ranking } from '../../src/base/ranking.ts';
 
 describe('Ranking', () => {
-  it('yields the largest value, and the oldest of equals, after any changes', () => {
+  it('yields the largest value, and the oldest of equals, after any changes', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 10, maxLength: 40 });
     // A change picks a value, and resizes it. The size 0 deletes it.
     const changes = fc.array(fc.tuple(fc.nat(1_000), fc.oneof(fc.constant(0), fc.nat(20))));
@@ -27,6 +27,6 @@ describe('Ranking', () => {
       expect(ranking.isEmpty).toBe(true);
     });
 
-    fc.assert(property, { numRuns: 240 });
+    await fc.assert(property, { numRuns: 240 });
   });
 });

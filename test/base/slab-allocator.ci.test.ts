@@ -3,7 +3,7 @@
  * multiple of 8 bytes, so one of 100 bytes is followed by 4 bytes of padding.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SlabAllocator } from '../../src/base/memory.ts';
 
@@ -13,9 +13,9 @@ const LARGE = 64 * 1024;
 const endOffset = ({ byteOffset, byteLength }: Uint8Array): number => byteOffset + byteLength;
 
 describe('SlabAllocator', () => {
-  it('returns zeroed, aligned pieces that do not overlap (property)', () => {
+  it('returns zeroed, aligned pieces that do not overlap (property)', async () => {
     const lengths = fc.array(fc.oneof(fc.nat(200), fc.nat(2 * LARGE)), { minLength: 1, maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, (lengths) => {
         const allocator = new SlabAllocator();
         const pieces = lengths.map((length) => allocator.cut(length));

@@ -135,9 +135,9 @@ function remainingData(machine: ChatMachine) {
   };
 }
 
-it('replicas agree on random commands, and deleting all accounts leaves no data', () => {
+it('replicas agree on random commands, and deleting all accounts leaves no data', async () => {
   const reached = new Situations();
-  reached.assert(
+  await reached.assert(
     fc.property(seeds, (seed) => {
       const random = new Dice(seed);
       const { chat, state } = inspectedChat(SMALL_LIMITS, 1);
@@ -206,9 +206,9 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
   );
 });
 
-it('every object stays within the limits while they change', () => {
+it('every object stays within the limits while they change', async () => {
   const reached = new Situations();
-  reached.assert(
+  await reached.assert(
     fc.property(seeds, (seed) => {
       const dice = new Dice(seed);
       const { chat, state } = inspectedChat(SMALL_LIMITS);
@@ -284,9 +284,9 @@ const ENDINGS: Readonly<Record<string, readonly string[]>> = {
   'login.secret': ['operate login'],
 };
 
-it("a personal value that should be gone is in neither the snapshot nor the administrators' lists", () => {
+it("a personal value that should be gone is in neither the snapshot nor the administrators' lists", async () => {
   const reached = new Situations();
-  reached.assert(
+  await reached.assert(
     fc.property(seeds, (seed) => {
       const { chat, state } = inspectedChat(SMALL_LIMITS);
       const dice = new Dice(seed);

@@ -54,16 +54,16 @@ const command: fc.Arbitrary<ChatCommand> = fc.record({
 });
 
 describe('encodeCommand and decodeCommand', () => {
-  it('round-trip any command', () => {
-    fc.assert(
+  it('round-trip any command', async () => {
+    await fc.assert(
       fc.property(command, (original) => {
         expect(plainly(decodeCommand(encodeCommand(original)))).toEqual(original);
       }),
     );
   });
 
-  it('decode a command inside a larger buffer, without reading past its end', () => {
-    fc.assert(
+  it('decode a command inside a larger buffer, without reading past its end', async () => {
+    await fc.assert(
       fc.property(
         command,
         fc.uint8Array({ maxLength: 9 }),
@@ -79,8 +79,8 @@ describe('encodeCommand and decodeCommand', () => {
     );
   });
 
-  it('decode truncated or overlong bytes as null', () => {
-    fc.assert(
+  it('decode truncated or overlong bytes as null', async () => {
+    await fc.assert(
       fc.property(command, fc.nat(), (original, cutAt) => {
         const bytes = encodeCommand(original);
         expect(decodeCommand(bytes.subarray(0, cutAt % bytes.length))).toBeNull();
@@ -89,8 +89,8 @@ describe('encodeCommand and decodeCommand', () => {
     );
   });
 
-  it('decode arbitrary bytes as null or a valid command, and never throw', () => {
-    fc.assert(
+  it('decode arbitrary bytes as null or a valid command, and never throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         const decoded = plainly(decodeCommand(bytes));
         if (decoded !== null) expect(plainly(decodeCommand(encodeCommand(decoded)))).toEqual(decoded);

@@ -83,9 +83,9 @@ function newChat(): Chat {
   return chat;
 }
 
-it('importing and undoing an import never change messages that users wrote', () => {
+it('importing and undoing an import never change messages that users wrote', async () => {
   let undoneConversations = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const random = seededRandom(seed);
       const chat = newChat();

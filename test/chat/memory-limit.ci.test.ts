@@ -53,8 +53,8 @@ const fillReserve = (chat: Chat, client: TestConnection): number => {
 };
 
 describe.each(FIRST_AND_NEWEST)('memory accounting under rules version %i', (version) => {
-  it('equals the recomputed size after every step of a random log', () => {
-    fc.assert(
+  it('equals the recomputed size after every step of a random log', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT_LIMITS, { version });
         const fitter = new StepFitter(chat);

@@ -38,8 +38,8 @@ const NOT_EXECUTED = new Set(['below-floor', 'replaced', 'expired', 'not-a-clien
 const NEVER_REMEMBERED = new Set([...NOT_EXECUTED, 'conflict', 'too-many-outstanding', 'check-again']);
 
 describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version %i', (version) => {
-  it('gives the same results and state on two replicas', () => {
-    fc.assert(
+  it('gives the same results and state on two replicas', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const [a, b] = [new Chat(TIGHT_LIMITS, { version }), new Chat(TIGHT_LIMITS, { version })];
         for (const step of fitted(a, log)) {
@@ -55,8 +55,8 @@ describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version 
     );
   });
 
-  it('maintains a state hash that equals the recomputed one', () => {
-    fc.assert(
+  it('maintains a state hash that equals the recomputed one', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT_LIMITS, { version });
         for (const step of fitted(chat, log)) {
@@ -68,8 +68,8 @@ describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version 
     );
   });
 
-  it('never changes a frozen state', () => {
-    fc.assert(
+  it('never changes a frozen state', async () => {
+    await fc.assert(
       fc.property(randomLog, fc.nat(100), (log, freezeAt) => {
         const chat = new Chat(TIGHT_LIMITS, { version });
         for (const step of fitted(chat, log.slice(0, freezeAt))) applyStep(chat, step);
@@ -82,8 +82,8 @@ describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version 
     );
   });
 
-  it('keeps each message in one location, owned by one account, until it is delivered', () => {
-    fc.assert(
+  it('keeps each message in one location, owned by one account, until it is delivered', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT_LIMITS, { version });
 
@@ -112,8 +112,8 @@ describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version 
     );
   });
 
-  it('runs a numbered command once, and repeats its result', () => {
-    fc.assert(
+  it('runs a numbered command once, and repeats its result', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT_LIMITS, { version });
         const storedResults = new Map<string, ChatResult>();
@@ -137,8 +137,8 @@ describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version 
     );
   });
 
-  it('reaches the same state if every numbered command is submitted three times', () => {
-    fc.assert(
+  it('reaches the same state if every numbered command is submitted three times', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const [once, thrice] = [new Chat(TIGHT_LIMITS, { version }), new Chat(TIGHT_LIMITS, { version })];
         for (const step of fitted(once, log)) {
@@ -157,9 +157,9 @@ describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version 
     );
   });
 
-  it('never throws on arbitrary command bytes', () => {
+  it('never throws on arbitrary command bytes', async () => {
     const chat = new Chat(TIGHT_LIMITS, { version });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 60 }),

@@ -1,4 +1,4 @@
-import type fc from 'fast-check';
+import type * as fc from 'fast-check';
 import { assertCovering } from '../support/assert-covering.ts';
 
 /** The names of the situations that the runs of a property have reached. */
@@ -8,7 +8,9 @@ export class Situations extends Set<string> {
   }
 
   /** Checks the property, and fails unless its runs have added all `required` situations. */
-  assert<Values>(property: fc.IProperty<Values>, numRuns: number, required: readonly string[]): void {
-    assertCovering(property, numRuns, () => Object.fromEntries(required.map((it) => [it, this.has(it)])));
+  assert<Values>(property: fc.Property<Values>, numRuns: number, required: readonly string[]): Promise<void> {
+    return assertCovering(property, numRuns, () =>
+      Object.fromEntries(required.map((it) => [it, this.has(it)])),
+    );
   }
 }

@@ -91,12 +91,12 @@ interface Run {
 }
 
 /** Checks schedules with `more` kinds of steps, until connections have broken at all the risky moments. */
-function assertForSchedules(
+async function assertForSchedules(
   more: readonly fc.Arbitrary<Step>[],
   check: (schedule: readonly Step[]) => void,
-): void {
+): Promise<void> {
   situations = newSituations();
-  assertCovering(fc.property(steps(more), check), 300, situations.reached);
+  await assertCovering(fc.property(steps(more), check), 300, situations.reached);
 }
 
 const newSituations = () =>
@@ -210,8 +210,8 @@ function expectEachMessageShownOnce({ client, cluster }: Run): void {
 }
 
 describe('exactly-once delivery under node and network faults', () => {
-  it('applies commands once and in order, and emits each reply and message once', () => {
-    assertForSchedules([], (schedule) => {
+  it('applies commands once and in order, and emits each reply and message once', async () => {
+    await assertForSchedules([], (schedule) => {
       const outcome = run(schedule, MANY_IN_FLIGHT);
       expect(outcome.cluster.sends).toEqual(outcome.sent);
       const requestIds = outcome.client.replies.map(({ ticket }) => ticket);
@@ -221,24 +221,24 @@ describe('exactly-once delivery under node and network faults', () => {
     });
   });
 
-  it('applies commands and shows messages once while the client switches accounts', () => {
-    assertForSchedules([logins], (schedule) => {
+  it('applies commands and shows messages once while the client switches accounts', async () => {
+    await assertForSchedules([logins], (schedule) => {
       const outcome = run(schedule, MANY_IN_FLIGHT);
       expect(outcome.cluster.sends).toEqual(outcome.sent);
       expectEachMessageShownOnce(outcome);
     });
   });
 
-  it('preserves order through temporary refusals with one command in flight', () => {
-    assertForSchedules([refusals, logins], (schedule) => {
+  it('preserves order through temporary refusals with one command in flight', async () => {
+    await assertForSchedules([refusals, logins], (schedule) => {
       const outcome = run(schedule, 1);
       expect(outcome.cluster.sends).toEqual(outcome.sent);
       expectEachMessageShownOnce(outcome);
     });
   });
 
-  it('applies commands once, for the right account, through refusals with many in flight', () => {
-    assertForSchedules([refusals, logins], (schedule) => {
+  it('applies commands once, for the right account, through refusals with many in flight', async () => {
+    await assertForSchedules([refusals, logins], (schedule) => {
       const outcome = run(schedule, MANY_IN_FLIGHT);
       // A later command can overtake a refused one, so the order is not checked.
       expect(outcome.cluster.sends.toSorted()).toEqual(outcome.sent.toSorted());
@@ -246,8 +246,8 @@ describe('exactly-once delivery under node and network faults', () => {
     });
   });
 
-  it('keeps writes in order, and runs each query after the earlier writes, if it pipelines queries', () => {
-    assertForSchedules([queries, queries, refusals, logins, restarts], (schedule) => {
+  it('keeps writes in order, and runs each query after the earlier writes, if it pipelines queries', async () => {
+    await assertForSchedules([queries, queries, refusals, logins, restarts], (schedule) => {
       const outcome = run(schedule, 4, 'when-shown', 'queries');
       expect(outcome.cluster.sends).toEqual(outcome.sent);
       expectEachMessageShownOnce(outcome);
@@ -262,16 +262,16 @@ describe('exactly-once delivery under node and network faults', () => {
     });
   });
 
-  it('loses and duplicates nothing across restarts from the saved state', () => {
-    assertForSchedules([restarts, logins], (schedule) => {
+  it('loses and duplicates nothing across restarts from the saved state', async () => {
+    await assertForSchedules([restarts, logins], (schedule) => {
       const outcome = run(schedule, MANY_IN_FLIGHT);
       expect(outcome.cluster.sends).toEqual(outcome.sent);
       expectEachMessageShownOnce(outcome);
     });
   });
 
-  it('delivers each message once if it is acknowledged only after being read', () => {
-    assertForSchedules([readings, readings, readings, restarts, logins], (schedule) => {
+  it('delivers each message once if it is acknowledged only after being read', async () => {
+    await assertForSchedules([readings, readings, readings, restarts, logins], (schedule) => {
       const { client, cluster, sent } = run(schedule, MANY_IN_FLIGHT, 'when-read');
       expect(cluster.sends).toEqual(sent);
       expect(client.read.toSorted()).toEqual(cluster.given.toSorted());

@@ -98,7 +98,7 @@ describe('a sign-in of a client that saves its state', () => {
     expect([idOf(client), connectionsOf(client)]).toEqual([oldId, 1]);
   });
 
-  it('revives no old ID, and loses and repeats nothing, whenever the client crashes or is cut off', () => {
+  it('revives no old ID, and loses and repeats nothing, whenever the client crashes or is cut off', async () => {
     const steps = {
       toNode: (client: DrivenClient) => client.deliverToNode(),
       toClient: (client: DrivenClient) => client.deliverToClient(),
@@ -110,7 +110,7 @@ describe('a sign-in of a client that saves its state', () => {
     const traffic = fc.constant(['toNode', 'toClient'] as const);
     const anyStep = fc.constantFrom(...(Object.keys(steps) as (keyof typeof steps)[])).map((it) => [it]);
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(traffic, anyStep), { maxLength: 30, size: 'max' }), (schedule) => {
         const client = newClient();
         const { cluster } = client;

@@ -31,9 +31,9 @@ describe('readNotice', () => {
     expect(readNotice('typing', '#g|ann')).toBe(null);
   });
 
-  it('agrees with readChange on every change but a profile', () => {
+  it('agrees with readChange on every change but a profile', async () => {
     const names = 'reactions pins activity-marks read received gap rules changed online offline'.split(' ');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...names), fc.array(fc.string()), (name, fields) => {
         const change = readChange(name, fields.join('|'));
         expect(change).not.toBe(null);

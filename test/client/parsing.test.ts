@@ -36,27 +36,31 @@ describe('parseServerLine', () => {
     expect(parseServerLine(line)).toEqual(parsed);
   });
 
-  it('never throws on arbitrary input', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary' }), (line) => void parseServerLine(line)));
+  it('never throws on arbitrary input', async () => {
+    await fc.assert(fc.property(fc.string({ unit: 'binary' }), (line) => void parseServerLine(line)));
   });
 });
 
 describe('LineDecoder', () => {
-  it('finds the same lines however the bytes are split into chunks', () => {
+  it('finds the same lines however the bytes are split into chunks', async () => {
     const texts = fc.array(fc.string({ unit: 'grapheme' }).map((text) => text.replace(/[\r\n]/g, '')));
-    fc.assert(
-      fc.property(texts, fc.infiniteStream(fc.integer({ min: 1, max: 9 })), (lines, chunkSizes) => {
-        const bytes = new TextEncoder().encode(lines.map((line) => `${line}\n`).join(''));
-        const decoder = new LineDecoder(10_000);
-        const found: string[] = [];
-        for (let offset = 0; offset < bytes.length;) {
-          const size = chunkSizes.next().value ?? 1;
-          const split = decoder.push(bytes.subarray(offset, offset + size));
-          if (split.kind === 'lines') found.push(...split.lines);
-          offset += size;
-        }
-        expect(found).toEqual(lines);
-      }),
+    await fc.assert(
+      fc.property(
+        texts,
+        fc.iterator(fc.integer({ min: 1, max: 9 }), { minLength: Infinity }),
+        (lines, chunkSizes) => {
+          const bytes = new TextEncoder().encode(lines.map((line) => `${line}\n`).join(''));
+          const decoder = new LineDecoder(10_000);
+          const found: string[] = [];
+          for (let offset = 0; offset < bytes.length;) {
+            const size = chunkSizes.next().value ?? 1;
+            const split = decoder.push(bytes.subarray(offset, offset + size));
+            if (split.kind === 'lines') found.push(...split.lines);
+            offset += size;
+          }
+          expect(found).toEqual(lines);
+        },
+      ),
     );
   });
 

@@ -233,7 +233,7 @@ describe('a device with unacknowledged lines of rooms', () => {
 
   it.each(['when-shown', 'when-read'] as const)(
     'handles each line once across restarts and changes of node, acknowledging %s',
-    (acknowledge) => {
+    async (acknowledge) => {
       const situations = new Situations(
         'a cut with an unanswered acknowledgement',
         'a restart with an unanswered acknowledgement',
@@ -277,7 +277,7 @@ describe('a device with unacknowledged lines of rooms', () => {
         expect(mailbox()).toEqual([]);
         expect(ann.remembered.length).toBeLessThan(limit);
       });
-      assertCovering(property, randomRuns(1_800), situations.reached);
+      await assertCovering(property, randomRuns(1_800), situations.reached);
     },
   );
 });
@@ -288,7 +288,7 @@ describe('a device that falls far behind, on a slow connection', () => {
     fc.integer({ min: 1, max: 8 }),
   );
 
-  it('handles each line once, except the lines of rooms in an announced gap', () => {
+  it('handles each line once, except the lines of rooms in an announced gap', async () => {
     const situations = new Situations('a line to #tea during a gap', 'a line to ann during a gap');
 
     const property = fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
@@ -333,7 +333,7 @@ describe('a device that falls far behind, on a slow connection', () => {
       expect(ann.handled).toEqual(due.map(({ text }) => text));
       expect(mailbox()).toEqual([]);
     });
-    assertCovering(property, randomRuns(360), situations.reached);
+    await assertCovering(property, randomRuns(360), situations.reached);
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isLoopback, rateLimitKey } from '../../src/config/ip-address.ts';
 
@@ -38,13 +38,13 @@ describe('rateLimitKey', () => {
     expect(rateLimitKey(text)).toBe(text);
   });
 
-  it('gives an IPv6 address the same key as its shortest spelling', () => {
+  it('gives an IPv6 address the same key as its shortest spelling', async () => {
     const property = fc.property(fc.ipV6(), (address) => {
       const shortest = new URL(`http://[${address}]`).hostname.slice(1, -1);
       // Loopback and IPv4-mapped addresses have keys of their own.
       fc.pre(shortest !== '::1' && !shortest.startsWith('::ffff:'));
       expect(rateLimitKey(address)).toBe(rateLimitKey(shortest));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

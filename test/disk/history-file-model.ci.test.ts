@@ -3,7 +3,7 @@
  * refill its write queue, its page cache and its free space, on a disk that completes calls in any order.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PendingReads, type ColdBytes } from '../../src/base/cold-store.ts';
 import { HistoryFile } from '../../src/disk/history-file.ts';
@@ -168,7 +168,7 @@ function expectSame(found: Uint8Array, stored: Buffer): void {
 }
 
 describe('HistoryFile under random writes, reads, releases and a full disk', () => {
-  it('returns what was stored, completes every read, and erases what was released', () => {
+  it('returns what was stored, completes every read, and erases what was released', async () => {
     const frequent = fc.constantFrom('put', 'read', 'prefetch', 'completeOne', 'completeAll', 'release');
     const rare = fc.constantFrom('putMany', 'readAll', 'fillDisk', 'freeDisk');
     const step = fc.tuple(fc.oneof({ arbitrary: frequent, weight: 7 }, rare), fc.nat());
@@ -178,6 +178,6 @@ describe('HistoryFile under random writes, reads, releases and a full disk', () 
       for (const [name, luck] of steps) run[name](luck);
       run.finish();
     });
-    assertCovering(property, 500, situations.reached);
+    await assertCovering(property, 500, situations.reached);
   });
 });

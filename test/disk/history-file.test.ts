@@ -43,8 +43,8 @@ function sweep({ file, raw }: SmallHistory, times: number, retained?: ColdBytes)
 }
 
 describe('HistoryFile', () => {
-  it('returns any range of the stored bytes, before and after they are written (property)', () => {
-    fc.assert(
+  it('returns any range of the stored bytes, before and after they are written (property)', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 1_000 }), fc.nat(), fc.nat(), (length, offsetSeed, countSeed) => {
         const { file, raw } = new SmallHistory();
         const bytes = bytesOf(length);

@@ -41,7 +41,7 @@
  * up to 55 floods in a row. The test needs the addresses of 127.0.0.0/8, as on Linux.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { RawClient } from '../support/raw-client.ts';
@@ -146,13 +146,13 @@ describe("a flood through one member's webhooks", () => {
     "displaces no other user's messages or files with %s",
     async (content) => {
       // Each run leaves its posts behind, so a failure cannot be shrunk.
-      const isHarmless = fc.asyncProperty(hookFloods(content), (flood) => shares.play(flood));
+      const isHarmless = fc.property(hookFloods(content), (flood) => shares.play(flood));
       const numRuns = IS_DEEP ? 3 : 1;
       await fc.assert(isHarmless, {
         numRuns,
         seed: FIXED_SEED,
         endOnFailure: true,
-        includeErrorInReport: true,
+        plugins: [fc.defaultReporter({ includeErrorInReport: true })],
       });
     },
   );

@@ -1,6 +1,7 @@
 /* Generates floods, and picks those that together reach the most situations. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
+import { draw } from '../support/draw.ts';
 import { GROUPS } from './entries/index.ts';
 import { times, type Flood, type Group } from './flood.ts';
 
@@ -59,7 +60,7 @@ function situationsOf(flood: Flood): ReadonlyMap<string, number> {
 const CANDIDATES = 600;
 
 const sample = (group: Group, numRuns: number, seed: number): readonly Flood[] =>
-  fc.sample(floodsOf(group), { numRuns, seed, unbiased: true });
+  draw(fc.noBias(floodsOf(group)), { numRuns, seed });
 
 /** The floods with a group's hardest choices. A choice that could hide them has its plainest value. */
 function hardestOf(group: Group, seed: number): readonly Flood[] {

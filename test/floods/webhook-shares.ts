@@ -3,7 +3,7 @@
  * rules keep them within one share.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_PART_BYTES } from '../../src/chat/text/split-text.ts';
 import { ChatClient, sendRequest, ticketIn, type HttpCall } from './clients.ts';
 import { times } from './flood.ts';

@@ -1,7 +1,6 @@
 /* Damages frames between nodes. A node drops a frame after a `CodecError`, and stops after any other. */
 
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
 import { expect } from 'vitest';
 import { nodeId, type Incarnation } from '../../src/base/ordered-log.ts';
 import { CodecError } from '../../src/raft/codec/bytes.ts';
@@ -15,6 +14,7 @@ import { nonceOf } from '../../src/raft/driver/incarnation-payload.ts';
 import { decodeMembers, initialMember } from '../../src/raft/driver/members-payload.ts';
 import { decodeOpening, encodeOpening } from '../../src/transport/peers/protocol.ts';
 import { message } from '../raft/codec/arbitraries.ts';
+import { draw } from '../support/draw.ts';
 import { greetingOf } from '../transport/peers/greetings.ts';
 import { mutateBytes, mutateFields, pick } from './mutations.ts';
 import { countDecoding, type Tally } from './rounds.ts';
@@ -90,7 +90,7 @@ export async function fuzzPeerFrames(random: Random, tally: Tally): Promise<void
   const valid = Object.values(FRAMES).map(encodeFrame);
   for (const frame of valid) decode(frame);
 
-  for (const raftMessage of fc.sample(message, { seed: random.below(2 ** 31), numRuns: INPUTS_PER_KIND })) {
+  for (const raftMessage of draw(message, { seed: random.below(2 ** 31), numRuns: INPUTS_PER_KIND })) {
     const members = mutateMembers(random, Buffer.from(firstEntry.payload));
     const damaged = [
       ...[...valid, encodeFrame({ kind: 'raft', message: raftMessage })].map((it) => mutateBytes(random, it)),

@@ -1,6 +1,6 @@
 /* Checks the shortcut for plain prose against the converter that it bypasses. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withoutYielding } from '../../src/base/work.ts';
 import { emojiByName } from '../../src/chat/text/emoji-names.ts';
@@ -60,7 +60,7 @@ function converted(message: Fields): string {
 }
 
 describe('plainProseOf', () => {
-  it('returns a text only if the converter returns the same', () => {
+  it('returns a text only if the converter returns the same', async () => {
     const reached = { richText: false, severalLines: false };
     const property = fc.property(fc.string({ unit: part, maxLength: 8 }), (text) => {
       for (const fields of otherFields(text)) {
@@ -73,6 +73,6 @@ describe('plainProseOf', () => {
         reached.severalLines ||= text.includes('\n');
       }
     });
-    assertCovering(property, IS_DEEP ? 20_000 : 1_000, () => reached);
+    await assertCovering(property, IS_DEEP ? 20_000 : 1_000, () => reached);
   });
 });

@@ -6,7 +6,7 @@
  * word, by which its lines are recognized.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Chat, n1 } from '../chat/harness.ts';
 import { ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
@@ -167,7 +167,7 @@ describe('importing again after a release that made other lines', () => {
       ...['short', 'grows', 'files', 'lost'].map((kind) => `the earlier export ends with: ${kind}`),
       'the earlier export ends with several messages in one second',
     );
-    const property = fc.asyncProperty(shapes, fc.nat(), async (list, cut) => {
+    const property = fc.property(shapes, fc.nat(), async (list, cut) => {
       let second = 0;
       const all = list.map(({ isLater, kind }, at) => {
         second += isLater ? 1 : 0;

@@ -1,6 +1,6 @@
 /* The chat is real. `Cluster` stands in for the log, and decides when each node's commands arrive. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../src/base/units.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
@@ -165,7 +165,7 @@ describe.each([
   ['newest', (limits: object) => new Chat(limits)],
   ['next', chatWithNextRules],
 ])('the safe defaults under the %s rules', (_, newChat) => {
-  it("replace exactly the unchosen values, however late a node's commands arrive", () => {
+  it("replace exactly the unchosen values, however late a node's commands arrive", async () => {
     const property = fc.property(someNames, someNames, anySchedule, (inAuditLog, inFile, schedule) => {
       const cluster = new Cluster(newChat);
       const chosen = new Set(inAuditLog);
@@ -197,10 +197,10 @@ describe.each([
       const kept = [...chosen, ...inFile].map((name) => [name, OLD[name]]);
       expect(cluster.settle().values).toEqual({ ...SAFE, ...Object.fromEntries(kept) });
     });
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(1_200) });
+    await fc.assert(property, { seed: SEED, numRuns: randomRuns(1_200) });
   });
 
-  it("give a new chat one invitation and its file's limits, whenever nodes die", () => {
+  it("give a new chat one invitation and its file's limits, whenever nodes die", async () => {
     const property = fc.property(anySchedule, (schedule) => {
       const cluster = new Cluster(newChat, 'new');
       for (const index of IDS.keys()) cluster.start(index, WITH_INVITATION);
@@ -213,7 +213,7 @@ describe.each([
       expect([machine.people().invitations.length, machine.conversations().limits.rooms]).toEqual([1, 7]);
       expect(defaultsNotices(machine)).toEqual([]);
     });
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(600) });
+    await fc.assert(property, { seed: SEED, numRuns: randomRuns(600) });
   });
 });
 

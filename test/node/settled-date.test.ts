@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/base/units.ts';
 import { SettledDate, dateNoteIn } from '../../src/node/settled-date.ts';
@@ -92,9 +92,9 @@ describe('SettledDate', () => {
     expect(node.date.nowMs()).toBeNull();
   });
 
-  it('never gives a wrong date that lasts less than five minutes, however often the node restarts', () => {
+  it('never gives a wrong date that lasts less than five minutes, however often the node restarts', async () => {
     const boot = fc.record({ errorMs: wrongClocks, lastsMs: fc.nat(5 * MINUTE_MS - 1) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(10 * MINUTE_MS), fc.array(boot, { minLength: 1 }), (quietMs, boots) => {
         const node = new Node();
         node.idle(quietMs);
@@ -112,14 +112,14 @@ describe('SettledDate', () => {
     );
   });
 
-  it('never waits after any series of ordinary restarts, of this node or of all', () => {
+  it('never waits after any series of ordinary restarts, of this node or of all', async () => {
     const step = fc.record({
       busyMs: fc.nat(DAY_MS),
       quietMs: fc.nat(10 * MINUTE_MS),
       outageMs: fc.nat(4 * MINUTE_MS),
       absentMs: fc.option(fc.nat(100 * DAY_MS)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const node = new Node();
         for (const { busyMs, quietMs, outageMs, absentMs } of steps) {

@@ -5,7 +5,7 @@
  * A number that picks a node or a post is taken modulo the number of candidates, so every plan is valid.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** What a user does. */
 export type Traffic =

@@ -4,7 +4,8 @@
  * aims at the required situations that are still missing.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
+import { draw } from '../support/draw.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import {
   COMMAND_NAMES,
@@ -34,7 +35,10 @@ export class Planner {
   #runs = 0;
 
   constructor(seed: number) {
-    this.#seeds = fc.sample(fc.noBias(fc.infiniteStream(fc.integer())), { seed, numRuns: 1 })[0]!;
+    this.#seeds = draw(fc.noBias(fc.iterator(fc.integer(), { minLength: Infinity })), {
+      seed,
+      numRuns: 1,
+    })[0]!;
   }
 
   /**
@@ -81,7 +85,7 @@ export class Planner {
   }
 
   #sample<Value>(arbitrary: fc.Arbitrary<Value>, numRuns: number): readonly Value[] {
-    return fc.sample(fc.noBias(arbitrary), { seed: this.#seeds.next().value as number, numRuns });
+    return draw(fc.noBias(arbitrary), { seed: this.#seeds.next().value as number, numRuns });
   }
 }
 

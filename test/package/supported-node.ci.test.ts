@@ -7,8 +7,7 @@ it('whyUnsupported accepts `engines` in package.json, and rejects older versions
   const { whyUnsupported } = (await import(file.href)) as {
     readonly whyUnsupported: (version: string) => string | null;
   };
-  for (const version of ['26.1.0', '26.15.1', '27.0.0'])
-    expect(whyUnsupported(version)).toBeNull();
+  for (const version of ['26.1.0', '26.15.1', '27.0.0']) expect(whyUnsupported(version)).toBeNull();
   for (const version of ['18.20.4', '20.20.2', '22.23.3', '24.21.0', '25.9.0', '26.0.0'])
     expect(whyUnsupported(version)).toContain(`Node.js ${version} is not supported`);
   const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {

@@ -4,7 +4,7 @@
  */
 
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import fastify, { type FastifyReply } from 'fastify';
 import { describe, expect, it } from 'vitest';
 import { AbandonedRequests } from '../../src/transport/http/abandoned-requests.ts';
@@ -61,7 +61,7 @@ describe('requests whose client leaves', () => {
       moments.map((leaves) => ({ path, leaves })),
     );
 
-    const property = fc.asyncProperty(fc.shuffledSubarray(all, { minLength: all.length }), async (plan) => {
+    const property = fc.property(fc.shuffledSubarray(all, { minLength: all.length }), async (plan) => {
       const { gate, abandoned, send, close } = await startServer();
       const clients = plan.map(({ path, leaves }) => ({ leaves, socket: send(path, 'short') }));
       const leave = async (moment: (typeof moments)[number]): Promise<void> => {
@@ -88,7 +88,7 @@ describe('requests whose client leaves', () => {
   it('stay within the bound if they leave together, and one slow route does not block another', async () => {
     const routes = fc.shuffledSubarray(Object.keys(ENDINGS), { minLength: 3, maxLength: 3 });
 
-    const property = fc.asyncProperty(routes, async (paths) => {
+    const property = fc.property(routes, async (paths) => {
       const { gate, abandoned, send, close } = await startServer();
 
       /** Lets all connections wait at a route, and then closes them. Returns how many were refused. */

@@ -12,7 +12,7 @@
  * Other tests in this folder compare the limits on connections with a real node's sockets.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { QueueName } from '../../src/node/monitoring/node-meters.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -70,7 +70,7 @@ function floodsOf(subject: QueueUnderTest): readonly number[] {
 for (const [at, [name, subject]] of Object.entries({ ...QUEUES, ...STAGES }).entries()) {
   describe(`the queue ${name}`, () => {
     it.each(floodsOf(subject))('is bounded, counted and fair while %i owners flood it', async (flooders) => {
-      const property = fc.asyncProperty(plans(flooders), (plan) => checkLaws(subject, plan));
+      const property = fc.property(plans(flooders), (plan) => checkLaws(subject, plan));
       await fc.assert(property, {
         seed: SEED * 1_000 + 10 * at + flooders,
         numRuns: RUNS,

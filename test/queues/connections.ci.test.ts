@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -285,7 +285,7 @@ describe("a node's connections", () => {
         maxLength: 5,
       });
 
-      const property = fc.asyncProperty(others, async (names) => {
+      const property = fc.property(others, async (names) => {
         try {
           for (const [at, name] of names.entries())
             await openMany(ALL_KINDS.find((it) => it.name === name)!.kind, 2 + at, 1);

@@ -2,44 +2,47 @@
  * What a request leaves behind counts with its connection, or is forgotten. `TEST_SEED` selects other runs.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SimulatedIrcClient } from '../transport/irc/simulated-irc-client.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 
 describe('the reads of a node without connections', () => {
-  it.each(['fail', 'get no answer'])('are forgotten when their callers give up, if they %s', (trouble) => {
-    const patiences = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1 });
+  it.each(['fail', 'get no answer'])(
+    'are forgotten when their callers give up, if they %s',
+    async (trouble) => {
+      const patiences = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1 });
 
-    const property = fc.property(patiences, (pattern) => {
-      const { log, service } = new PipeHarness().n1;
-      if (trouble === 'fail') log.loseQuorum();
+      const property = fc.property(patiences, (pattern) => {
+        const { log, service } = new PipeHarness().n1;
+        if (trouble === 'fail') log.loseQuorum();
 
-      // Each caller gives up after some later ones have asked. Only the first one keeps waiting.
-      let asked = 0;
-      let isAnswered = false;
-      service.whenCurrent(
-        () => false,
-        () => (isAnswered = true),
-      );
-      for (; asked < 1_000; asked += 1) {
-        const givesUpAt = asked + pattern[asked % pattern.length]!;
+        // Each caller gives up after some later ones have asked. Only the first one keeps waiting.
+        let asked = 0;
+        let isAnswered = false;
         service.whenCurrent(
-          () => asked > givesUpAt,
-          () => undefined,
+          () => false,
+          () => (isAnswered = true),
         );
-        if (trouble === 'fail') log.run();
-      }
-      expect(service.reads.size).toBeLessThanOrEqual(256);
+        for (; asked < 1_000; asked += 1) {
+          const givesUpAt = asked + pattern[asked % pattern.length]!;
+          service.whenCurrent(
+            () => asked > givesUpAt,
+            () => undefined,
+          );
+          if (trouble === 'fail') log.run();
+        }
+        expect(service.reads.size).toBeLessThanOrEqual(256);
 
-      log.findQuorum(log.node);
-      service.tick();
-      log.run();
-      expect([isAnswered, service.reads.size]).toEqual([true, 0]);
-    });
+        log.findQuorum(log.node);
+        service.tick();
+        log.run();
+        expect([isAnswered, service.reads.size]).toEqual([true, 0]);
+      });
 
-    fc.assert(property, { numRuns: 12 });
-  });
+      await fc.assert(property, { numRuns: 12 });
+    },
+  );
 });
 
 describe('the meter of a connection', () => {

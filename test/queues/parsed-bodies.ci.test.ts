@@ -3,7 +3,7 @@
  * so `bounds.ci.test.ts` cannot check it. Here requests of all sizes end in random phases.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FastifyRequest } from 'fastify';
 import { expect, it } from 'vitest';
 import { BodyLanes, WaitingBody } from '../../src/transport/webhooks/waiting-bodies.ts';
@@ -39,7 +39,7 @@ const step = fc.record({
 it("webhooks' parsed bodies stay within their bound, and others wait only while it is reached", async () => {
   const situations = new Situations('ends while waiting', 'ends while parsed', 'ends while streaming');
 
-  const property = fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 16 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), async (steps) => {
     const lane = new BodyLanes().withCode;
     const requests: Request[] = [];
     const inPhase = (phase: Request['phase']) => requests.filter((it) => it.phase === phase);

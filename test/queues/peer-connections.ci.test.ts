@@ -4,7 +4,7 @@
  */
 
 import { once } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import type { Address } from '../../src/config/address.ts';
@@ -97,7 +97,7 @@ describe('the connections of peers', () => {
       { minLength: 6, maxLength: 12 },
     );
 
-    const property = fc.asyncProperty(steps, async (plan) => {
+    const property = fc.property(steps, async (plan) => {
       // The node does not dial its members, because it has no address for them.
       const node = new Endpoint('n1');
       const members = MEMBERS.map((name) => ({ id: nodeId(name), address: '' }));

@@ -7,7 +7,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
@@ -44,7 +44,7 @@ const answeredTags = (output: string): readonly number[] =>
 const tagsOf = (lines: readonly string[]): readonly number[] => lines.map((_, at) => at + 1);
 
 describe("a connection's commands", () => {
-  it('are executed and answered in order, while its client stalls and its buffers are tiny', () => {
+  it('are executed and answered in order, while its client stalls and its buffers are tiny', async () => {
     const options = fc.record({
       pipelinedPerConnection: fc.integer({ min: 1, max: 8 }),
       outputBytesPerConnection: fc.integer({ min: 1, max: 2_000 }),
@@ -75,7 +75,7 @@ describe("a connection's commands", () => {
       expect(bob.readRaw().match(/message \d+/g)).toEqual(lines.join('').match(/message \d+/g));
     });
 
-    fc.assert(property, { numRuns: 240 });
+    await fc.assert(property, { numRuns: 240 });
     expect(wasPaused).toBe(true);
   });
 

@@ -6,7 +6,7 @@
 import { createServer } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler } from '../../src/transport/http/web-sockets.ts';
@@ -55,7 +55,7 @@ describe('a paused WebSocket', () => {
   it.each(Object.entries(FLOODS))('stops reading a flood of %s', async (_, { start, unit }) => {
     const reads = fc.integer({ min: 1, max: 8 }).map((units) => Buffer.alloc(units * unit.length, unit));
 
-    const property = fc.asyncProperty(fc.constantFrom('/pipe', '/irc'), reads, async (path, read) => {
+    const property = fc.property(fc.constantFrom('/pipe', '/irc'), reads, async (path, read) => {
       const socket = await openPaused(path);
       socket.push(start);
 

@@ -4,7 +4,7 @@
  * last copy of a file may need an operator. The Raft driver, the removal guard and the file keeper are real.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/ordered-log.ts';
 import { assertCoveringAsync } from '../support/assert-covering.ts';
@@ -124,7 +124,7 @@ async function finishWithoutOld(
 
 describe('a replacement during which nodes restart', () => {
   it('loses no file, and needs an operator only if a dead node may have a last copy', async () => {
-    const property = fc.asyncProperty(plans, async (plan) => {
+    const property = fc.property(plans, async (plan) => {
       const world = new ReplacementWorld(plan.size, plan.files);
       await world.run(ROUND_STEPS);
       await world.beginReplacement();

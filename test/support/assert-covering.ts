@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { withSizes } from '../../src/base/fixed-size.ts';
 import { SEED } from './seed.ts';
 
@@ -15,18 +15,21 @@ type Reached = (runs: number) => Readonly<Record<string, boolean>>;
  * Checks a property that proves little unless its runs reach certain situations. A few runs can miss one by
  * chance, so it adds rounds of `numRuns` until none is missing. Pools and scans have their small sizes.
  */
-export function assertCovering<Values>(
-  property: fc.IProperty<Values>,
+export async function assertCovering<Values>(
+  property: fc.Property<Values>,
   numRuns: number,
   reached: Reached,
-): void {
+): Promise<void> {
+  const withSmallSizes: fc.Plugin<Values> = () => ({
+    decorateRun: (run) => (values, context) => withSizes('small', () => run(values, context)),
+  });
   for (const seed of seedsUntil(reached, numRuns))
-    withSizes('small', () => fc.assert(property, { seed, numRuns, endOnFailure: true }));
+    await fc.assert(property, { seed, numRuns, endOnFailure: true, plugins: [withSmallSizes] });
 }
 
 /** `assertCovering` for an asynchronous property, which keeps the usual sizes. */
 export async function assertCoveringAsync<Values>(
-  property: fc.IAsyncProperty<Values>,
+  property: fc.Property<Values>,
   numRuns: number,
   reached: Reached,
 ): Promise<void> {

@@ -16,7 +16,7 @@ import { afterAll, afterEach } from 'vitest';
 const LOG_LINE = /request exception \d+ in /;
 const MAX_LINE_LENGTH = 8_192;
 
-// Once a channel without subscribers is collected, Node 20 also forgets a newer one of the same name. Holding
+// Once a channel without subscribers is collected, Node can also forget a newer one of the same name. Holding
 // them globally prevents that, even after `vi.resetModules`.
 Object.assign(globalThis, {
   heldChannels: [channel('conclave:request-exception'), channel('child_process')],

@@ -12,13 +12,13 @@
  * - Chromium and Firefox prefer reduced motion, so that no test or screenshot catches a dialog as it eases
  *   in. A test of motion passes `reducedMotion: 'no-preference'`.
  * - Only npm gets `HTTPS_PROXY`, so that nodes reach the mock services directly.
- * - Tests load without Vite's module runner where Node can run TypeScript itself. An import therefore names
+ * - Tests load without Vite's module runner, because Node runs TypeScript itself. An import therefore names
  *   its file's extension, and a test cannot spy on a module's export. The exceptions are tests with mocks,
  *   and most of `test/web`.
  */
 
 import process from 'node:process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect } from 'vitest';
 import { SEED } from './seed.ts';
 import { failOnRequestExceptions } from './request-exceptions.ts';

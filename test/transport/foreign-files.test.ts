@@ -45,7 +45,7 @@ function withFile() {
 }
 
 describe('a text with the address of a file', () => {
-  it('carries no cut file, however it is spelled and wherever a part of it begins or ends', () => {
+  it('carries no cut file, however it is spelled and wherever a part of it begins or ends', async () => {
     const { id } = fileNumbered(1);
     const path = `/files/${id}/a`;
     const pieces = [
@@ -68,7 +68,7 @@ describe('a text with the address of a file', () => {
       for (const word of cut.split(/\s/)) expect(carriedFiles(word)).toEqual([]);
       expect(carriedFiles(cut)).toEqual([]);
     });
-    fc.assert(property, { seed: SEED, numRuns: 500 });
+    await fc.assert(property, { seed: SEED, numRuns: 500 });
   });
 
   it('keeps a plain link for an outsider, the same as for a missing file', () => {

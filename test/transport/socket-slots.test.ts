@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SocketSlots } from '../../src/transport/socket-slots.ts';
 import { MemorySocket } from '../queues/memory-socket.ts';
 
 describe('SocketSlots', () => {
-  it('closes the oldest socket of an address with the most, whenever a new one exceeds the limit', () => {
+  it('closes the oldest socket of an address with the most, whenever a new one exceeds the limit', async () => {
     const addresses = fc.array(fc.constantFrom('192.0.2.1', '192.0.2.2', '192.0.2.3'), { minLength: 10 });
 
     const property = fc.property(fc.integer({ min: 1, max: 6 }), addresses, (limit, arrivals) => {
@@ -31,6 +31,6 @@ describe('SocketSlots', () => {
       }
     });
 
-    fc.assert(property, { numRuns: 120 });
+    await fc.assert(property, { numRuns: 120 });
   });
 });

@@ -7,7 +7,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileInspector } from '../../src/uploads/file-inspector.ts';
@@ -140,7 +140,7 @@ describe('FileInspector with malformed files', () => {
     );
     inspector = new FileInspector(startInspector);
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...starts),
         fc.array(part, { maxLength: 12 }),
         fc.integer({ min: 1, max: 2_000 }),

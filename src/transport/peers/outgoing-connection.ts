@@ -208,7 +208,7 @@ export class OutgoingConnection {
 
   #attachHandlers(socket: Socket): Socket {
     return socket
-      .on('data', (chunk) => this.#read(chunk))
+      .on('data', (chunk: Buffer) => this.#read(chunk))
       .on('drain', () => {
         this.#reportedQueueFull = false;
       })

@@ -3,7 +3,7 @@
  * that take several commands, change the limits halfway, and then refill the chat and do it again.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_CHECKED_LINES } from '../../../src/chat/rules/abandoned-rooms.ts';
 import { findRoom } from '../../../src/chat/rules/rooms.ts';
@@ -15,12 +15,12 @@ import { Dice } from '../privacy/dice.ts';
 import { BOB, DAY_MS, HALL, LargeChat, expectSuccess } from './large-chat.ts';
 
 /** Plays rounds in one chat. Each gets unique names: about as many as fit in one batch, or in two. */
-function assertInRounds(
+async function assertInRounds(
   batch: number,
   round: (chat: LargeChat, names: readonly string[], dice: Dice) => void,
-): void {
+): Promise<void> {
   const sizes = [batch - 1, batch, batch + 1, 2 * batch + 1];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.noBias(fc.nat()),
       fc.shuffledSubarray(sizes, { minLength: sizes.length }),
@@ -68,24 +68,24 @@ function expectShortened(chat: LargeChat, rooms: readonly string[], dice: Dice):
 }
 
 describe('a task that takes several commands', () => {
-  it('shortens many rooms to a limit that changes meanwhile', () => {
-    assertInRounds(256, (chat, names, dice) => {
+  it('shortens many rooms to a limit that changes meanwhile', async () => {
+    await assertInRounds(256, (chat, names, dice) => {
       const rooms = [HALL, ...names.map((name) => chat.createRoom(`#${name}`))];
       for (const room of rooms) for (let line = 0; line < 5; line += 1) chat.write(room);
       expectShortened(chat, rooms, dice);
     });
   });
 
-  it('shortens long rooms to a limit that changes meanwhile', () => {
-    assertInRounds(64, (chat, names, dice) => {
+  it('shortens long rooms to a limit that changes meanwhile', async () => {
+    await assertInRounds(64, (chat, names, dice) => {
       const rooms = [HALL, ...names.slice(0, 2).map((name) => chat.createRoom(`#${name}`))];
       for (const room of rooms) for (let line = 0; line < names.length + 2; line += 1) chat.write(room);
       expectShortened(chat, rooms, dice);
     });
   });
 
-  it.each([64, 256])('expires exactly the old lines, behind about %i undelivered ones', (batch) => {
-    assertInRounds(batch, (chat, names, dice) => {
+  it.each([64, 256])('expires exactly the old lines, behind about %i undelivered ones', async (batch) => {
+    await assertInRounds(batch, (chat, names, dice) => {
       chat.configure({ historyDays: 30 });
       const undelivered = names.map(() => chat.write('bob'));
       const pinned = dice.among(names.map(() => chat.write()))!;
@@ -107,8 +107,8 @@ describe('a task that takes several commands', () => {
     });
   });
 
-  it('deletes all lines of the rooms that have ended', () => {
-    assertInRounds(64, (chat, names) => {
+  it('deletes all lines of the rooms that have ended', async () => {
+    await assertInRounds(64, (chat, names) => {
       const rooms = ['#one', '#two', '#three'].map((room) => chat.createRoom(room));
       for (const room of rooms) for (const _ of names) chat.write(room);
 
@@ -124,8 +124,8 @@ describe('a task that takes several commands', () => {
     });
   });
 
-  it('deletes exactly the oldest files under a lower limit', () => {
-    assertInRounds(64, (chat, names, dice) => {
+  it('deletes exactly the oldest files under a lower limit', async () => {
+    await assertInRounds(64, (chat, names, dice) => {
       const limitTo = (inAll: number) => chat.node({ kind: 'limit-files', file: 1, inAll, ofSender: 1_000 });
       limitTo(1_000);
       for (const id of names) expectSuccess(chat.sendFile(id));
@@ -138,8 +138,8 @@ describe('a task that takes several commands', () => {
     });
   });
 
-  it('forgets the uploads of all users after a day', () => {
-    assertInRounds(64, (chat, names) => {
+  it('forgets the uploads of all users after a day', async () => {
+    await assertInRounds(64, (chat, names) => {
       for (const name of names) {
         chat.do(name, { kind: 'join', room: HALL });
         expectSuccess(chat.sendFile(name, name));
@@ -153,8 +153,8 @@ describe('a task that takes several commands', () => {
     });
   });
 
-  it('removes deleted accounts from all their rooms', () => {
-    assertInRounds(100, (chat, names, dice) => {
+  it('removes deleted accounts from all their rooms', async () => {
+    await assertInRounds(100, (chat, names, dice) => {
       const rooms = names.map((name) => chat.createRoom(`#${name}`));
       const users = names.slice(0, 2);
       for (const room of rooms)
@@ -173,8 +173,8 @@ describe('a task that takes several commands', () => {
   it.each([
     { mail: 'kept', name: 'bob' },
     { mail: 'sent', name: 'ann' },
-  ] as const)('clears 500 undelivered messages at a time ($mail)', (selection) => {
-    assertInRounds(500, (chat, names) => {
+  ] as const)('clears 500 undelivered messages at a time ($mail)', async (selection) => {
+    await assertInRounds(500, (chat, names) => {
       chat.do('bob', logout);
       for (const text of names) expectSuccess(chat.ann(send('bob', text)));
 
@@ -184,8 +184,8 @@ describe('a task that takes several commands', () => {
     });
   });
 
-  it('ends 200 expired single sign-ons at a time', () => {
-    assertInRounds(200, (chat, names) => {
+  it('ends 200 expired single sign-ons at a time', async () => {
+    await assertInRounds(200, (chat, names) => {
       const provider = {
         issuer: 'https://login.example',
         client: 'chat',

@@ -3,7 +3,7 @@
  * collection, shrinks it and refills it, several times, and compares it with a plain set.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { randomRuns } from '../../support/test-depth.ts';
 import { Dice } from '../privacy/dice.ts';
@@ -101,12 +101,12 @@ class CheckedCollection {
 describe('a collection with a fixed bound', () => {
   it.each(Object.entries(COLLECTIONS))(
     'matches its model while it overflows, shrinks and refills: %s',
-    (_, collection) => {
+    async (_, collection) => {
       const { max } = collection;
       const mostRemoved = Math.min(max, LARGE);
       const amounts = [1, 3, mostRemoved / 2, mostRemoved];
 
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.noBias(fc.nat()),
           fc.shuffledSubarray(amounts, { minLength: amounts.length }),

@@ -1,6 +1,6 @@
 /* Each rate limit of the rules is used up, recovers partly or fully, and is used up again. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
@@ -65,8 +65,8 @@ const RATES: Readonly<Record<string, Rate>> = {
 const BURSTS = [1.1, 0.5].flatMap((size) => [0.1, 0.6, 0.9, 1, 3].map((pause) => ({ size, pause })));
 
 describe('a rate limit of the rules', () => {
-  it.each(Object.entries(RATES))('matches its model through bursts and pauses: %s', (_, rate) => {
-    fc.assert(
+  it.each(Object.entries(RATES))('matches its model through bursts and pauses: %s', async (_, rate) => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(BURSTS, { minLength: BURSTS.length }), (bursts) => {
         const chat = new LargeChat();
         const acceptedMs: number[] = [];

@@ -15,7 +15,7 @@ function decodes(bytes: Uint8Array): boolean {
 
 const isValid = (bytes: Uint8Array): boolean => isUtf8(new DataView(bytes.buffer), 0, bytes.length);
 
-it('isUtf8 agrees with a strict TextDecoder on random bytes', () => {
+it('isUtf8 agrees with a strict TextDecoder on random bytes', async () => {
   /** In hexadecimal, the byte values at which UTF-8's rules for lead and continuation bytes change. */
   const boundaryBytes = '417f808f909fa0bfc0c1c2dfe0e1ecedeeeff0f1f3f4f5ff';
   const boundaryByte = fc.constantFrom(...Buffer.from(boundaryBytes, 'hex'));
@@ -23,7 +23,7 @@ it('isUtf8 agrees with a strict TextDecoder on random bytes', () => {
     fc.array(boundaryByte, { maxLength: 12 }).map((sample) => Uint8Array.from(sample)),
     fc.string({ unit: 'binary', maxLength: 20 }).map((sample) => new TextEncoder().encode(sample)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (sample) => {
       expect(isValid(sample)).toBe(decodes(sample));
     }),

@@ -7,7 +7,7 @@
  * `everyRequest(users)` makes every kind of read as each of the users, and yields the replies one by one.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { randomRuns } from '../../support/test-depth.ts';
@@ -51,9 +51,9 @@ function traceOf(chat: MeteredChat, users: readonly string[], without: string | 
 }
 
 describe('the indexes and caches of a hostile chat', () => {
-  it('stay within their bounds, and their evictions change no reply (property)', () => {
+  it('stay within their bounds, and their evictions change no reply (property)', async () => {
     const overflowed = new Situations();
-    overflowed.assert(
+    await overflowed.assert(
       fc.property(anyShape, bounds, (shape, boundBytes) => {
         const small = chatOf(shape, boundBytes);
         const large = chatOf(shape, null);
@@ -78,8 +78,8 @@ describe('the indexes and caches of a hostile chat', () => {
     );
   });
 
-  it('have the same sizes after every request, whatever hidden texts say (property)', () => {
-    fc.assert(
+  it('have the same sizes after every request, whatever hidden texts say (property)', async () => {
+    await fc.assert(
       fc.property(anyShape, bounds, (shape, boundBytes) => {
         const chat = chatOf(shape, boundBytes);
         const twin = chatOf(shape, boundBytes, withOtherText);

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { draw } from '../../support/draw.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { shapes } from '../fairness/hostile-chats.ts';
 import type { Growth } from './heap-probe.ts';
@@ -11,7 +11,7 @@ const NOISE_BYTES = 80_000;
 
 describe('the meters of indexes and caches', () => {
   it('count all memory that requests leave behind in a hostile chat', async () => {
-    const drawn = fc.sample(shapes, { seed: 1, numRuns: IS_DEEP ? 20 : 0 });
+    const drawn = draw(shapes, { seed: 1, numRuns: IS_DEEP ? 20 : 0 });
     const growths = await measure<Growth>({ kind: 'meters', shapes: [...MIXED_SHAPES, ...drawn] });
     expect(growths.filter((it) => it.realBytes > it.meteredBytes + NOISE_BYTES)).toEqual([]);
     expect(growths.filter((it) => it.meteredBytes > 2 * it.realBytes + NOISE_BYTES)).toEqual([]);

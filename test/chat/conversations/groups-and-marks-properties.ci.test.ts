@@ -18,9 +18,9 @@ const COMMANDS = ['talk', 'star', 'unread', 'unsay', 'answer', 'room', 'limit-ch
 const REFUSALS = ['talk-stays', 'talk-of-two', 'limit-in-use'];
 
 describe.each(newestAnd(5))('group conversations and marks on version $version', ({ version, share }) => {
-  it('match the reference model across an upgrade from version 4', () => {
+  it('match the reference model across an upgrade from version 4', async () => {
     const reached = new Situations();
-    reached.assert(
+    await reached.assert(
       fc.property(randomLog, fc.nat(60), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS);
         run.upgradeTo(4);
@@ -39,8 +39,8 @@ describe.each(newestAnd(5))('group conversations and marks on version $version',
     );
   });
 
-  it('survive a snapshot, after which both replicas stay identical', () => {
-    fc.assert(
+  it('survive a snapshot, after which both replicas stay identical', async () => {
+    await fc.assert(
       fc.property(randomLog, fc.nat(300), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS);
         run.upgradeTo(version);

@@ -21,9 +21,9 @@ const REFUSALS = ['file-sent', 'file-too-large', 'not-your-message'];
 describe.each(newestAnd(6))(
   'replies, notices, reactions and pins on random logs of rules version $version',
   ({ version, share }) => {
-    it("match the reference model in results and in every user's view", () => {
+    it("match the reference model in results and in every user's view", async () => {
       const reached = new Situations();
-      reached.assert(
+      await reached.assert(
         fc.property(
           randomMetadataLog,
           fc.nat(30),
@@ -46,8 +46,8 @@ describe.each(newestAnd(6))(
       );
     });
 
-    it('survive a snapshot, after which both replicas stay identical', () => {
-      fc.assert(
+    it('survive a snapshot, after which both replicas stay identical', async () => {
+      await fc.assert(
         fc.property(randomMetadataLog, fc.nat(200), (log, splitAt) => {
           const run = new ModelCheckedChat(LOOSE_LIMITS);
           run.upgradeTo(version);

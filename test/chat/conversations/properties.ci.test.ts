@@ -60,15 +60,15 @@ const COMMANDS = [
 const REFUSALS = ['too-many-rooms', 'room-full', 'rooms-owned', 'unread-in-all'];
 
 describe('conversations on random logs', () => {
-  it.each(newestAnd(3))('match the reference model on version $version', ({ version, share }) => {
+  it.each(newestAnd(3))('match the reference model on version $version', async ({ version, share }) => {
     const reached = new Situations();
-    reached.assert(
+    await reached.assert(
       fc.property(
         randomConversationLog,
         fc.nat(40),
         fc.nat(80),
         fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
-        fc.infiniteStream(conversationLimits),
+        fc.iterator(conversationLimits, { minLength: Infinity }),
         (log, upgradeAt, secondUpgradeAt, limits, laterLimits) => {
           const run = new ModelCheckedChat(limits);
           run.play(log.slice(0, upgradeAt));
@@ -77,7 +77,7 @@ describe('conversations on random logs', () => {
           for (const [position, step] of log.slice(upgradeAt).entries()) {
             // `secondUpgradeAt` counts from the upgrade to version 2.
             if (position === secondUpgradeAt) run.upgradeTo(version);
-            if (position % 20 === 10) run.configure(laterLimits.next().value);
+            if (position % 20 === 10) run.configure(laterLimits.next().value!);
             run.play([step]);
             if (position % 8 === 0) run.checker.compareViews();
           }
@@ -90,34 +90,37 @@ describe('conversations on random logs', () => {
     );
   });
 
-  it.each(newestAnd(6))('keep their invariants, hash and size on version $version', ({ version, share }) => {
-    fc.assert(
-      fc.property(randomConversationLog, fc.nat(40), (log, upgradeAt) => {
-        const run = new ModelCheckedChat();
-        run.play(log.slice(0, upgradeAt));
-        run.upgradeTo(version);
+  it.each(newestAnd(6))(
+    'keep their invariants, hash and size on version $version',
+    async ({ version, share }) => {
+      await fc.assert(
+        fc.property(randomConversationLog, fc.nat(40), (log, upgradeAt) => {
+          const run = new ModelCheckedChat();
+          run.play(log.slice(0, upgradeAt));
+          run.upgradeTo(version);
 
-        const { machine } = run.chat;
-        for (const step of log.slice(upgradeAt)) {
-          run.play([step]);
-          expectEqual(machine.recomputeHash(), machine.stateHash());
-        }
+          const { machine } = run.chat;
+          for (const step of log.slice(upgradeAt)) {
+            run.play([step]);
+            expectEqual(machine.recomputeHash(), machine.stateHash());
+          }
 
-        checkConversations(machine);
-        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-      }),
-      withoutShrinking(share(100)),
-    );
-  });
-
-  it.each(newestAnd(5))(
-    'survive a snapshot under version $version, after which both replicas stay identical',
-    ({ version, share }) => {
-      fc.assert(snapshotProperty(version), withoutShrinking(share(200)));
+          checkConversations(machine);
+          expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
+        }),
+        withoutShrinking(share(100)),
+      );
     },
   );
 
-  it('do not return messages that a device received to the mailbox (regression seed)', () => {
-    fc.assert(snapshotProperty(5), { seed: 885503483, path: '79', endOnFailure: true });
+  it.each(newestAnd(5))(
+    'survive a snapshot under version $version, after which both replicas stay identical',
+    async ({ version, share }) => {
+      await fc.assert(snapshotProperty(version), withoutShrinking(share(200)));
+    },
+  );
+
+  it('do not return messages that a device received to the mailbox (regression seed)', async () => {
+    await fc.assert(snapshotProperty(5), { seed: 885503483, path: '79', endOnFailure: true });
   });
 });

@@ -18,9 +18,9 @@ const COMMANDS = ['rank', 'room', 'invite', 'hand-on', 'notify', 'profile', 'wel
 const REFUSALS = ['not-an-operator', 'not-the-owner', 'room-full'];
 
 describe.each(newestAnd(4))('ranks and room settings on version $version', ({ version, share }) => {
-  it("match the reference model in results and in every user's view", () => {
+  it("match the reference model in results and in every user's view", async () => {
     const reached = new Situations();
-    reached.assert(
+    await reached.assert(
       fc.property(
         randomRankLog,
         fc.nat(60),
@@ -43,8 +43,8 @@ describe.each(newestAnd(4))('ranks and room settings on version $version', ({ ve
     );
   });
 
-  it('survive a snapshot, after which both replicas stay identical', () => {
-    fc.assert(
+  it('survive a snapshot, after which both replicas stay identical', async () => {
+    await fc.assert(
       fc.property(randomRankLog, fc.nat(200), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS);
         run.upgradeTo(version);

@@ -91,9 +91,9 @@ describe('incremental counts of memberships and metadata sizes', () => {
 describe('MessageMetadata.fact', () => {
   const numbersOf = ({ low, high, bytes }: Fact): readonly number[] => [low, high, bytes];
 
-  it('equals a digest that hashes each reacting account separately', () => {
+  it('equals a digest that hashes each reacting account separately', async () => {
     const accounts = fc.array(fc.oneof(fc.nat(2_000), fc.maxSafeNat()).map(accountIndex), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.record({ emoji: fc.string(), by: accounts })), (reactions) => {
         // Hash as 0.5.1 did: the fact's tag (34) and base size (200 bytes), the message ID (7), no edit (0),
         // the reactions, and at the end no file (0). An emoji adds 60 bytes, and each account 16.

@@ -58,9 +58,9 @@ const COMMANDS = ['hook', 'post', 'push', 'unpush', 'end-push'];
 const REFUSALS = ['bot-taken', 'code-taken', 'no-hook', 'push-off'];
 
 describe.each(newestAnd(4))('webhooks and notifications on version $version', ({ version, share }) => {
-  it('match the reference model', () => {
+  it('match the reference model', async () => {
     const reached = new Situations();
-    reached.assert(
+    await reached.assert(
       fc.property(randomHookLog, fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, limits) => {
         const run = chatWithWebhooks(version, limits);
         for (const [position, step] of steps.entries()) {
@@ -75,8 +75,8 @@ describe.each(newestAnd(4))('webhooks and notifications on version $version', ({
     );
   });
 
-  it('survive a snapshot, after which both replicas stay identical', () => {
-    fc.assert(
+  it('survive a snapshot, after which both replicas stay identical', async () => {
+    await fc.assert(
       fc.property(randomHookLog, fc.nat(200), (steps, snapshotAt) => {
         expectSameAfterSnapshot(chatWithWebhooks(version), steps, snapshotAt);
       }),

@@ -36,7 +36,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { CAPPED } from './capped-requests.ts';
@@ -61,7 +61,7 @@ afterAll(() => worker.stop());
 
 describe('in a chat that one account has flooded', () => {
   it('every command, query and view has bounded turns and at most N log N work, or is listed', async () => {
-    const isFair = fc.asyncProperty(scenarios, async (scenario) => {
+    const isFair = fc.property(scenarios, async (scenario) => {
       const all = await compareSizes(worker, scenario);
       const unlisted = all.filter((violation) => !CAPPED.some((entry) => isListedIn(entry, violation)));
       expectNone(unlisted, scenario);
@@ -76,13 +76,13 @@ describe('in a chat that one account has flooded', () => {
       numRuns,
       seed: FIXED_SEED,
       endOnFailure: true,
-      includeErrorInReport: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
     });
   });
 
   it('no result, cursor or state hash depends on the length of a turn', async () => {
     const turns = fc.constantFrom(1, 3, 50, 1_000);
-    const isIndependent = fc.asyncProperty(scenarios, turns, async (scenario, turn) => {
+    const isIndependent = fc.property(scenarios, turns, async (scenario, turn) => {
       const results = async (budget: number): Promise<readonly string[]> => {
         const all = await worker.measure({ scenario, size: 40, turn: budget, wantsResults: true });
         return all.map(({ name, detail, when, result }) => `${name} ${detail} ${when}: ${result}`);

@@ -7,7 +7,7 @@
  * except in the floods that say otherwise.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';

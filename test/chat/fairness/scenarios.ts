@@ -1,4 +1,5 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
+import { draw } from '../../support/draw.ts';
 import {
   BYSTANDER,
   HOSTILE,
@@ -88,7 +89,7 @@ const MAIN_WEIGHT = 10;
 
 /** Generates scenarios, and greedily picks those that add the most new traits. */
 function mostVaried(from: fc.Arbitrary<Scenario>, count: number, seed: number): readonly Scenario[] {
-  const candidates = fc.sample(from, { numRuns: CANDIDATES, seed, unbiased: true }).map((scenario) => {
+  const candidates = draw(fc.noBias(from), { numRuns: CANDIDATES, seed }).map((scenario) => {
     const { main, pairs } = traitsOf(scenario);
     return { scenario, main: new Set(main), pairs: new Set(pairs) };
   });
@@ -128,7 +129,7 @@ const ingredientsOf = ({ shape, later, storage, sender }: Scenario): readonly (s
 /** Adds scenarios until each place, flood, text, bystander, storage and sender occurs, or else throws. */
 export function withEveryIngredient(first: readonly Scenario[], seed: number): readonly Scenario[] {
   const required = [...Object.values(INGREDIENTS).flat(), 'memory', 'a history file', HOSTILE, BYSTANDER];
-  const candidates = fc.sample(scenarios, { numRuns: CANDIDATES, seed, unbiased: true });
+  const candidates = draw(fc.noBias(scenarios), { numRuns: CANDIDATES, seed });
   const chosen = [...first];
 
   for (;;) {

@@ -110,8 +110,8 @@ const log = fc
     ).flat(),
   );
 
-it('random login and email commands keep the invariants and survive a snapshot', () => {
-  fc.assert(
+it('random login and email commands keep the invariants and survive a snapshot', async () => {
+  await fc.assert(
     fc.property(log, fc.nat(300), (steps, at) => {
       const chat = new Chat({ accounts: 5, clientsPerAccount: 3 });
       // Random logs lower the limits to these, which removes no members. Set them first, so that no room

@@ -137,10 +137,10 @@ async function expectTwinsToAgree(scenarios: typeof SCENARIOS, required: readonl
   };
 
   const play = (scenario: Scenario, seed: number, numRuns: number): Promise<void> =>
-    fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
+    fc.assert(fc.property(runs(scenario), twinsAgree), {
       seed,
       numRuns,
-      includeErrorInReport: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
       // Shrinking takes minutes, and `npm run mutants` needs only the verdict.
       endOnFailure: process.env['TEST_SHRINKING'] === 'off',
     });

@@ -29,10 +29,10 @@ class RunArbitrary extends fc.Arbitrary<Run> {
     return false;
   }
 
-  shrink(run: Run, context: unknown): fc.Stream<fc.Value<Run>> {
+  shrink(run: Run, context: unknown): IteratorObject<fc.Value<Run>> {
     const { length } = run.steps;
     const start = { size: Math.ceil(length / 2), end: length, stepsLeft: MAX_STEPS_PLAYED };
-    return fc.stream(smallerRuns(run, (context as Progress | undefined) ?? start));
+    return smallerRuns(run, (context as Progress | undefined) ?? start);
   }
 }
 

@@ -4,7 +4,7 @@
  * with its first bytes as `head`.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { LineFramer, type FramedLine } from '../../../src/chat/protocol/line-framer.ts';
 
@@ -25,8 +25,8 @@ const line = (text: string, endedBy: 'newline' | 'pause' | 'end-of-input' = 'new
 });
 
 describe('LineFramer', () => {
-  it('yields the same lines however the bytes are chunked', () => {
-    fc.assert(
+  it('yields the same lines however the bytes are chunked', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.string({ unit: 'grapheme', maxLength: 20 }).map((text) => text.replaceAll(/[\r\n]/gu, '.')),

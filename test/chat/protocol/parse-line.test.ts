@@ -4,7 +4,7 @@
  * account and 6 acknowledges a message. A line may start with a tag, `#TAG|`, which its reply repeats.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandNumber, parseLine, unreadableLine } from '../../../src/chat/protocol/requests.ts';
 
@@ -69,12 +69,12 @@ describe('parseLine', () => {
     },
   );
 
-  it('never throws, and puts no control characters in its errors', () => {
+  it('never throws, and puts no control characters in its errors', async () => {
     const field = fc.oneof(
       fc.constantFrom('0', '1', '2', '3', '4', '5', '6', 'bye', 'hello', '#', '#x', ''),
       fc.string(),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(field), (fields) => {
         const parsed = parseLine(fields.join('|'), limits);
         if (parsed.request.kind === 'invalid') expect(parsed.request.why).toMatch(/^[^\p{Cc}]+$/u);

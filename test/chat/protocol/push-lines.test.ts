@@ -4,7 +4,7 @@
  * may be able to forge one of the server's own lines that way.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import {
@@ -110,10 +110,10 @@ const serverLines = (user: string, other: string, body: string): string[] => {
 };
 
 describe('pushed message lines', () => {
-  it('cannot be confused with a reply or notice, whatever the name and text', () => {
+  it('cannot be confused with a reply or notice, whatever the name and text', async () => {
     // A push starts with "NAME: ". A server line may start like that only with a reserved name.
     const looksLikePush = /^[A-Za-z0-9_.-]{1,32}: /u;
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, text, (user, other, body) => {
         for (const line of serverLines(user, other, body)) {
           const apparentSender = looksLikePush.exec(line)?.[0].slice(0, -2);
@@ -123,8 +123,8 @@ describe('pushed message lines', () => {
     );
   });
 
-  it('contain no control characters, and only plain connections get several lines', () => {
-    fc.assert(
+  it('contain no control characters, and only plain connections get several lines', async () => {
+    await fc.assert(
       fc.property(name, fc.string({ unit: 'binary' }), (user, body) => {
         const plain = pushLine(message(user, body)).match(/[^\n]*\n/g) ?? [];
         expect(plain).toHaveLength(body.split('\n').length);

@@ -209,7 +209,7 @@ describe("a flood deletes the flooder's own messages first", () => {
     expect(chat.stored(recent)).toEqual(recent);
   });
 
-  it('in the same way on a replica that is restored from snapshots', () => {
+  it('in the same way on a replica that is restored from snapshots', async () => {
     const names = [...OTHERS, 'eve'];
     // A burst is `count` direct messages between two of the six users.
     type Burst = readonly [from: number, to: number, count: number, isLong: boolean];
@@ -235,7 +235,7 @@ describe("a flood deletes the flooder's own messages first", () => {
       return chat.machine.stateHash();
     };
 
-    fc.assert(
+    await fc.assert(
       fc.property(anyBursts, (bursts) => {
         const plainHash = play(bursts, { restores: false });
         expect(play(bursts, { restores: true })).toBe(plainHash);
@@ -272,7 +272,7 @@ describe('random floods and limits on history', () => {
     restores: fc.boolean(),
   });
 
-  it('remove no part of a pinned message, and no undelivered message', () => {
+  it('remove no part of a pinned message, and no undelivered message', async () => {
     const situations = new Situations(...pressures);
 
     const property = fc.property(fc.array(round, { minLength: 1, maxLength: 5 }), (rounds) => {
@@ -297,15 +297,15 @@ describe('random floods and limits on history', () => {
         expect(chat.stored(kept)).toEqual(kept);
       }
     });
-    assertCovering(property, randomRuns(240), situations.reached);
+    await assertCovering(property, randomRuns(240), situations.reached);
   });
 });
 
 describe('ShareUsage', () => {
-  it('finds exactly the senders above a quarter, the largest first', () => {
+  it('finds exactly the senders above a quarter, the largest first', async () => {
     // A change sets the amount of history that one sender has. `roll` chooses how it is played.
     const change = fc.tuple(fc.nat(100), fc.constantFrom(0, 1, 5, 1_000, 100_000), fc.nat(9));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 400, size: 'max' }), (changes) => {
         const usage = new ShareUsage();
         const amounts = new Map<number, number>();

@@ -14,6 +14,7 @@ import { webhookShareOf } from '../../../src/chat/state/shares.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { UnsentUploads } from '../../../src/uploads/unsent-uploads.ts';
 import { Uploaders } from '../../../src/uploads/uploaders.ts';
+import { draw } from '../../support/draw.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { RetentionChat } from './retention-chat.ts';
@@ -190,15 +191,15 @@ describe('whatever one user and their webhooks do', () => {
     chat.sendFile('ann', FILE_LIMITS.file);
   }
 
-  it('they displace at most one share each, and a bystander can upload', () => {
-    fc.assert(
+  it('they displace at most one share each, and a bystander can upload', async () => {
+    await fc.assert(
       fc.property(floods, (flood) => check(flood, WITH_SHARES)),
       { numRuns: randomRuns(96) },
     );
   });
 
   it('but under version 7 they displace more', () => {
-    const [flood] = fc.sample(floods, { seed: 1, numRuns: 1 });
+    const [flood] = draw(floods, { seed: 1, numRuns: 1 });
     expect(() => check({ ...flood!, writes: false }, WITH_SHARES - 1)).toThrow(
       'to be greater than or equal to',
     );

@@ -27,9 +27,9 @@ import { LossChecker } from './loss-checker.ts';
 
 const seeds = fc.noBias(fc.nat());
 
-it('a message or file goes only by a command that deletes it, or by historyDays', () => {
+it('a message or file goes only by a command that deletes it, or by historyDays', async () => {
   const reached = new Situations();
-  reached.assert(
+  await reached.assert(
     fc.property(seeds, (seed) => {
       const dice = new Dice(seed);
       const { chat, state } = inspectedChat({
@@ -82,9 +82,9 @@ function flood(
 }
 
 describe.each(SPACE_LIMITS)('with a small %s', (limit) => {
-  it('one user and their webhooks cannot fill the chat for a bystander', () => {
+  it('one user and their webhooks cannot fill the chat for a bystander', async () => {
     const reached = new Situations();
-    reached.assert(
+    await reached.assert(
       fc.property(seeds, (seed) => {
         const dice = new Dice(seed);
         const flooded = new FloodedChat(dice, limit);
@@ -120,8 +120,8 @@ describe.each(SPACE_LIMITS)('with a small %s', (limit) => {
     );
   });
 
-  it('a full chat can be repaired', () => {
-    fc.assert(
+  it('a full chat can be repaired', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const dice = new Dice(seed);
         const flooded = new FloodedChat(dice, limit);

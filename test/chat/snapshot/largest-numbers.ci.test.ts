@@ -34,9 +34,9 @@ function withLargest<Value>(value: Value, dice: Dice, replaced: string[], field 
   return (Number.MAX_SAFE_INTEGER - dice.below(2)) as Value;
 }
 
-it('a state survives a snapshot after commands with the largest numbers', () => {
+it('a state survives a snapshot after commands with the largest numbers', async () => {
   const reached = new Situations();
-  reached.assert(
+  await reached.assert(
     fc.property(fc.noBias(fc.nat()), (seed) => {
       const dice = new Dice(seed);
       const { chat, state } = inspectedChat({ storedMessages: 400 }, dice.pick(NEWEST, NEXT));

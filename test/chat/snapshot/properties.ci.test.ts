@@ -22,8 +22,8 @@ import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapsh
 const RUNS = { numRuns: 150 };
 
 describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i', (version) => {
-  it('restore the same hash, counts and size', () => {
-    fc.assert(
+  it('restore the same hash, counts and size', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const chat = chatAfter(version, log);
         const copy = copyOf(chat.machine);
@@ -38,8 +38,8 @@ describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i
     );
   });
 
-  it('restore a replica that stays identical to the original', () => {
-    fc.assert(
+  it('restore a replica that stays identical to the original', async () => {
+    await fc.assert(
       fc.property(randomLog, fc.nat(120), (log, at) => {
         const chat = chatAfter(version, log.slice(0, at));
         const other = chat.withMachine(copyOf(chat.machine));
@@ -58,8 +58,8 @@ describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i
     );
   });
 
-  it('exclude commands that are applied while the pieces are being read', () => {
-    fc.assert(
+  it('exclude commands that are applied while the pieces are being read', async () => {
+    await fc.assert(
       fc.property(randomLog, fc.nat(100), (log, at) => {
         const chat = chatAfter(version, log.slice(0, at));
         const hash = chat.machine.stateHash();
@@ -76,8 +76,8 @@ describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i
     );
   });
 
-  it('report every open connection as changed after a restore', () => {
-    fc.assert(
+  it('report every open connection as changed after a restore', async () => {
+    await fc.assert(
       fc.property(randomLog, (log) => {
         const chat = chatAfter(version, log);
         const copy = copyOf(chat.machine);
@@ -97,8 +97,8 @@ describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i
     );
   });
 
-  it('are refused without side effects when damaged, or else restore the same hash', () => {
-    fc.assert(
+  it('are refused without side effects when damaged, or else restore the same hash', async () => {
+    await fc.assert(
       fc.property(randomLog, fc.array(damage, { minLength: 1, maxLength: 3 }), (log, damages) => {
         const chat = chatAfter(version, log);
         let bytes = concatPieces(piecesOf(chat.machine));
@@ -121,30 +121,34 @@ describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i
     );
   });
 
-  it('can be split into pieces of any length', () => {
-    fc.assert(
-      fc.property(randomLog, fc.infiniteStream(fc.integer({ min: 0, max: 40 })), (log, lengths) => {
-        const chat = chatAfter(version, log);
-        const bytes = concatPieces(piecesOf(chat.machine));
+  it('can be split into pieces of any length', async () => {
+    await fc.assert(
+      fc.property(
+        randomLog,
+        fc.iterator(fc.integer({ min: 0, max: 40 }), { minLength: Infinity }),
+        (log, lengths) => {
+          const chat = chatAfter(version, log);
+          const bytes = concatPieces(piecesOf(chat.machine));
 
-        const pieces: Uint8Array[] = [];
-        for (let at = 0; at < bytes.length;) {
-          const to = at + (lengths.next().value ?? 1);
-          pieces.push(bytes.subarray(at, to));
-          at = to;
-        }
+          const pieces: Uint8Array[] = [];
+          for (let at = 0; at < bytes.length;) {
+            const to = at + (lengths.next().value ?? 1);
+            pieces.push(bytes.subarray(at, to));
+            at = to;
+          }
 
-        const copy = new ChatMachine();
-        restore(copy, pieces);
-        expect(copy.stateHash()).toBe(chat.machine.stateHash());
-      }),
+          const copy = new ChatMachine();
+          restore(copy, pieces);
+          expect(copy.stateHash()).toBe(chat.machine.stateHash());
+        },
+      ),
       { numRuns: 50 },
     );
   });
 });
 
-it('a restore refuses arbitrary bytes with a snapshot error', () => {
-  fc.assert(
+it('a restore refuses arbitrary bytes with a snapshot error', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 4 }), (pieces) => {
       expect(outcome(() => restore(new ChatMachine(), pieces))).toBe('refused');
     }),

@@ -11,7 +11,7 @@ import { ChunkedList, CowMap } from '../../../src/chat/state/containers/copy-on-
 import { IdList, InFlightQueue } from '../../../src/chat/state/containers/message-lists.ts';
 
 describe('CowMap', () => {
-  it('behaves like a Map, and never changes a frozen version', () => {
+  it('behaves like a Map, and never changes a frozen version', async () => {
     const key = fc.oneof(
       fc.nat(20).map((n) => `k${n}`),
       fc.constantFrom('__proto__', 'constructor'),
@@ -21,7 +21,7 @@ describe('CowMap', () => {
       fc.record({ kind: fc.constant('delete' as const), key }),
       fc.record({ kind: fc.constant('freeze' as const) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { size: 'max', maxLength: 100 }), (steps) => {
         const map = new CowMap<string, number>();
         const model = new Map<string, number>();
@@ -114,7 +114,7 @@ describe('InFlightQueue', () => {
 });
 
 describe('IdList', () => {
-  it('behaves like a sorted array, and never changes a copy', () => {
+  it('behaves like a sorted array, and never changes a copy', async () => {
     const step = fc.oneof(
       {
         weight: 6,
@@ -124,7 +124,7 @@ describe('IdList', () => {
       { weight: 2, arbitrary: fc.record({ kind: fc.constant('remove' as const), pick: fc.nat() }) },
       { weight: 1, arbitrary: fc.record({ kind: fc.constant('copy' as const) }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { size: 'max', maxLength: 60 }), fc.nat(2_000), (steps, from) => {
         let list = new IdList();
         let model: number[] = [];

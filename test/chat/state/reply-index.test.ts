@@ -1,6 +1,6 @@
 /* The index of replies, with enough entries to split and merge its pages. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allMeters, type Meter } from '../../../src/base/caches.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
@@ -20,7 +20,7 @@ const idsBelow = (index: ReplyIndex, id: number): number[] =>
   Array.from(index.below(messageId(id), messageId(Number.MAX_SAFE_INTEGER)), (reply) => reply.id);
 
 describe('ReplyIndex', () => {
-  it('lists what a scan finds, after additions in any order and removals, also with IDs above 32 bits', () => {
+  it('lists what a scan finds, after additions in any order and removals, also with IDs above 32 bits', async () => {
     const property = fc.property(fc.noBias(fc.nat()), fc.constantFrom(1, 2 ** 32 - 700), (seed, first) => {
       const dice = new Dice(seed);
       const { index, meter } = meteredIndex();
@@ -46,7 +46,7 @@ describe('ReplyIndex', () => {
       }
       expect(meter.bytes).toBe(0);
     });
-    fc.assert(property, { numRuns: randomRuns(10) });
+    await fc.assert(property, { numRuns: randomRuns(10) });
   });
 
   it('ends a walk at the newest ID of its start, so that no cursor passes a reply that it has missed', () => {

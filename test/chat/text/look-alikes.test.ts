@@ -35,13 +35,13 @@ describe('looksAlike', () => {
     expect([looksAlike(a, b), looksAlike(b, a)]).toEqual([false, false]);
   });
 
-  it('is symmetric, holds for any case of a name, and implies a common key', () => {
+  it('is symmetric, holds for any case of a name, and implies a common key', async () => {
     const name = fc.string({
       unit: fc.constantFrom(...Array.from('iIlL1rRnNmM.Тт')),
       minLength: 1,
       maxLength: 3,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, (a, b) => {
         expect(looksAlike(a, b)).toBe(looksAlike(b, a));
         expect(looksAlike(a, a.toUpperCase())).toBe(true);

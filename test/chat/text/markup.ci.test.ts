@@ -4,8 +4,9 @@
  * iterations that a function runs for each text, so that they do not depend on a clock.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { draw } from '../../support/draw.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { stepsOf } from '../../support/count-steps.ts';
 import { ADDRESSES, AROUND_ADDRESSES, LINKED_TEXTS, MARKED_TEXTS, PLAIN_TEXTS } from './sample-texts.ts';
@@ -185,7 +186,7 @@ it.each([
   ['mentions.ts', 'splitProse'],
 ])('%s takes linear time on repeated fragments', async (file, name) => {
   const repeated = fc.array(fc.constantFrom(...FRAGMENTS), { minLength: 1, maxLength: 6 });
-  const drawn = fc.sample(repeated, { numRuns: randomRuns(1_200) });
+  const drawn = draw(repeated, { numRuns: randomRuns(1_200) });
   const patterns = [...new Set([...FRAGMENTS, ...drawn.map((fragments) => fragments.join(''))])];
   const texts = patterns.map((pattern) => pattern.repeat(MAX_MESSAGE_LENGTH / pattern.length));
 

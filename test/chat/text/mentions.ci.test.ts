@@ -4,7 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { normalizeAllMentions } from '../../../src/chat/text/all-mentions.ts';
 import type { Markup } from '../../../src/chat/text/inline-markup.ts';
@@ -136,18 +136,18 @@ describe('mention tokenizer', () => {
     expect(examples.map(({ text }) => ({ text, isMention: mentions(text, 'ann') }))).toEqual(examples);
   });
 
-  it('agrees with the pattern in docs/reference/protocol.md', () => {
+  it('agrees with the pattern in docs/reference/protocol.md', async () => {
     const [, source = '', flags] = /<!-- mention pattern -->\s+```text\n\/(.+)\/([a-z]+)\n/.exec(page) ?? [];
     const documented = new RegExp(source, flags);
 
-    fc.assert(
+    await fc.assert(
       fc.property(textsOf(), (text) => mentions(text, 'ann') === documented.test(text)),
       runs,
     );
   });
 
-  it('finds the same mentions for markup, replacements and notifications', () => {
-    fc.assert(
+  it('finds the same mentions for markup, replacements and notifications', async () => {
+    await fc.assert(
       fc.property(textsOf('`', ' https://example.com/@ann '), (text) => {
         const shown = mentionsInMarkup(markup(text));
         // An email address such as `ש@ann.ann` is shown as a link.
@@ -159,8 +159,8 @@ describe('mention tokenizer', () => {
     );
   });
 
-  it('gives the Activity index every name that a text mentions', () => {
-    fc.assert(
+  it('gives the Activity index every name that a text mentions', async () => {
+    await fc.assert(
       fc.property(textsOf('`'), fc.constantFrom('ann', 'ann.', 'ann-', '.ann', '-'), (text, name) => {
         const isListed = [...mentionedNames(text)].includes(name);
         // The list may have too many names only if the text has code, which `splitProse` splits off.
@@ -171,8 +171,8 @@ describe('mention tokenizer', () => {
     );
   });
 
-  it('converts @channel exactly where @all would be a mention', () => {
-    fc.assert(
+  it('converts @channel exactly where @all would be a mention', async () => {
+    await fc.assert(
       fc.property(textsOf('`'), textsOf('`'), (before, after) => {
         const text = `${before}@channel${after}`;
         const name = mentions(text, 'channel', { all: false }) ? '@all' : '@channel';

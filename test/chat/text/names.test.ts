@@ -4,7 +4,7 @@
  * text may mean: none, one, or several if it is ambiguous. `\u200d` is an invisible character.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { namePrefixes, nameResolver, readLeadingName } from '../../../src/chat/text/names.ts';
 import { lookAlikes } from '../../../src/chat/text/unclear-names.ts';
@@ -68,8 +68,8 @@ describe('nameResolver', () => {
   /** A display name of one to three words, in letters whose case or Unicode form can vary. */
   const title = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join(' '));
 
-  it('finds a display name in any case and Unicode form', () => {
-    fc.assert(
+  it('finds a display name in any case and Unicode form', async () => {
+    await fc.assert(
       fc.property(
         title,
         fc.constantFrom('#', ''),
@@ -84,8 +84,8 @@ describe('nameResolver', () => {
     );
   });
 
-  it('prefers an address to any display name, and reports all people with one display name', () => {
-    fc.assert(
+  it('prefers an address to any display name, and reports all people with one display name', async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[c-h]{1,8}$/), title, (address, displayName) => {
         const known = [
           // Both x and #x are shown as the address of another, and y has the display name of another.
@@ -143,10 +143,10 @@ describe('readLeadingName', () => {
     expect(readLeadingName(text, resolve, next)).toEqual({ kind: 'name', name: 'ben', rest });
   });
 
-  it('returns the room whose name starts the text, or all candidates, and never another room', () => {
+  it('returns the room whose name starts the text, or all candidates, and never another room', async () => {
     const phrase = fc.array(fc.constantFrom('sales', 'Büro', 'süd', '日本'), { minLength: 1, maxLength: 3 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(phrase, { selector: String, minLength: 1 }), phrase, (titles, words) => {
         const rooms = titles.map((title, at) => ({ name: `#r${at}`, displayName: title.join(' ') }));
         // The text starts with the name of #r0. With the words after it, it may also start with other names.
@@ -184,8 +184,8 @@ describe('lookAlikes', () => {
     .tuple(...SHAPES.flatMap((letters) => [fc.constantFrom(...Array.from(letters)), invisible]))
     .map((parts) => parts.join(''));
 
-  it('marks each imitation of an address or of a display name, and no other name', () => {
-    fc.assert(
+  it('marks each imitation of an address or of a display name, and no other name', async () => {
+    await fc.assert(
       fc.property(imitation, imitation, fc.constantFrom('#', ''), (first, second, sign) => {
         const [x, y] = [
           { name: `${sign}x`, displayName: first },

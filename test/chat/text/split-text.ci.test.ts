@@ -1,6 +1,6 @@
 /* The chat's own parsers judge the parts: together they must have the code and the mentions of the whole. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { codeIn } from '../../../src/chat/text/code-spans.ts';
 import { withoutLiteralMarks } from '../../../src/chat/text/literal-mark.ts';
@@ -63,7 +63,7 @@ describe('splitText', () => {
     for (const part of parts) expect(Buffer.byteLength(part)).toBeLessThanOrEqual(MAX_PART_BYTES);
   });
 
-  it('keeps the limit, the mentions and the code of any text', () => {
+  it('keeps the limit, the mentions and the code of any text', async () => {
     const pieces = ['`', '``', '```', '\n```js\n', '\n', ' ', 'wörd', '@all', '@ann', '😀', 'é', '日本'];
     const more = ['https://a.example/?', '[a](https://a.example)', 'ж'.repeat(35)];
 
@@ -74,7 +74,7 @@ describe('splitText', () => {
       .map((all) => all.join(''));
     const letters = (all: readonly string[]): string => all.join('').replaceAll(/[js\s`>]|\u034f/g, '');
 
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const parts = splitText(text, 200);
         for (const part of parts) expect(Buffer.from(part).toString('utf8', 0, 200)).toBe(part);

@@ -4,9 +4,10 @@
  * `stepsOf` counts the branches and loop iterations that a function runs, as a measure of time.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { stepsOf } from '../../support/count-steps.ts';
+import { draw } from '../../support/draw.ts';
 import { HIDDEN_SIGNS } from './sample-texts.ts';
 import { safeLine, safeLines, visibleText } from '../../../src/chat/text/visible-text.ts';
 
@@ -79,7 +80,7 @@ describe('safeLine', () => {
       '\u{e0067}',
       '\n',
     ];
-    const patterns = fc.sample(fc.array(fc.constantFrom(...characters), { minLength: 1, maxLength: 5 }), {
+    const patterns = draw(fc.array(fc.constantFrom(...characters), { minLength: 1, maxLength: 5 }), {
       numRuns: 100,
     });
 

@@ -7,7 +7,7 @@
  * its caption and files.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatFileAddress, type FileAddress } from '../../../src/chat/text/file-address.ts';
 import {
@@ -70,8 +70,8 @@ const isNotDeleted = ({ kind }: Line): boolean => kind !== 'deleted';
 const ids = (lines: readonly Line[]): number[] => lines.map(({ id }) => id);
 
 describe('a message with several files', () => {
-  it('has the captions and files of all lines that were not deleted, and none of another message', () => {
-    fc.assert(
+  it('has the captions and files of all lines that were not deleted, and none of another message', async () => {
+    await fc.assert(
       fc.property(sent, (messages) => {
         const expected = messages
           .map((parts) => parts.filter(({ isDeleted }) => !isDeleted))
@@ -89,8 +89,8 @@ describe('a message with several files', () => {
     );
   });
 
-  it('reads the same when it is written as one text', () => {
-    fc.assert(
+  it('reads the same when it is written as one text', async () => {
+    await fc.assert(
       fc.property(fc.array(part, { minLength: 1, maxLength: 3 }), (parts) => {
         for (const message of wholeMessages(linesOf([parts]).flat())) {
           const text = wholeText(message, 'https://chat.example');
@@ -100,8 +100,8 @@ describe('a message with several files', () => {
     );
   });
 
-  it('is the same value from each of its lines', () => {
-    fc.assert(
+  it('is the same value from each of its lines', async () => {
+    await fc.assert(
       fc.property(sent, (messages) => {
         const all = linesOf(messages).flat();
         const lineWithId = (id: number): Line | undefined => all[id - 1];
@@ -121,8 +121,8 @@ describe('a message with several files', () => {
     expect(wholeMessages(lines).map((message) => ids(partsOf(message)))).toEqual([[1], [3, 4]]);
   });
 
-  it('has exactly the new caption and all its files after an edit', () => {
-    fc.assert(
+  it('has exactly the new caption and all its files after an edit', async () => {
+    await fc.assert(
       fc.property(sent, caption, (messages, typed) => {
         for (const message of wholeMessages(linesOf(messages).flat()).filter(isNotDeleted)) {
           // Apply the edits that `captionEdits` asks for. Afterwards, it must ask for no more.
@@ -144,8 +144,8 @@ describe('a message with several files', () => {
   });
 });
 
-it('messageAround lists each file once if its line is a whole message already', () => {
-  fc.assert(
+it('messageAround lists each file once if its line is a whole message already', async () => {
+  await fc.assert(
     fc.property(sent, (messages) => {
       const lines = linesOf(messages).flat();
       for (const message of wholeMessages(lines))

@@ -7,7 +7,7 @@
  * it for a client that has asked for flags. `from:NAME` searches by author.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formerNameIn } from '../../../src/chat/text/former-author.ts';
 import { fieldsOf } from '../../../src/chat/views/format-lines.ts';
@@ -42,8 +42,8 @@ function hall() {
 }
 
 describe('the messages of a deleted account', () => {
-  it('never have the name of a successor for a client, and are not found by from:', () => {
-    fc.assert(
+  it('never have the name of a successor for a client, and are not found by from:', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom('post', 'replace'), { maxLength: 12 }), (steps) => {
         const { users, post, replaceCarla, found } = hall();
         for (const [at, step] of steps.entries())

@@ -125,7 +125,7 @@ const queriesAbout = (room: string, ids: readonly number[], last: number): reado
 ];
 
 describe('preview', () => {
-  it('shows what joining would show, and nothing of a room that is closed or whose join is refused', () => {
+  it('shows what joining would show, and nothing of a room that is closed or whose join is refused', async () => {
     const check = (script: Script): void => {
       const { chat, idsIn } = play(script);
       // This collects what a search with preview must find: her own results, and those of each open room.
@@ -146,10 +146,10 @@ describe('preview', () => {
       const newestFirst = [...found].sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
       expect(allLines(chat, 'preview|search|tea')).toEqual(newestFirst);
     };
-    fc.assert(fc.property(scripts, check), { numRuns: randomRuns(400) });
+    await fc.assert(fc.property(scripts, check), { numRuns: randomRuns(400) });
   });
 
-  it('does not change what queries without it show to a non-member', () => {
+  it('does not change what queries without it show to a non-member', async () => {
     const check = (script: Script): void => {
       const { chat, idsIn } = play(script);
       const joined = chat.views.roomNamesOf(chat.account('eve'));
@@ -164,7 +164,7 @@ describe('preview', () => {
           expectEqual(reply(chat, query), before);
         }
     };
-    fc.assert(fc.property(scripts, check), { numRuns: randomRuns(100) });
+    await fc.assert(fc.property(scripts, check), { numRuns: randomRuns(100) });
   });
 
   /** An open room with a pinned message that has replies. All have reactions. */

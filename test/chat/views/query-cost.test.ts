@@ -5,7 +5,7 @@
  * A device is a client that receives the lines of all its account's conversations.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { mergeConversationIds } from '../../../src/chat/views/merge-line-ids.ts';
@@ -38,8 +38,8 @@ const search = (views: ConversationViews, account: AccountIndex, typed: string) 
 afterEach(() => void vi.restoreAllMocks());
 
 describe('query cost', () => {
-  it('mergeConversationIds yields all lines in ID order', () => {
-    fc.assert(
+  it('mergeConversationIds yields all lines in ID order', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat({ max: 20 }), { maxLength: 200 }),
         fc.nat({ max: 200 }),

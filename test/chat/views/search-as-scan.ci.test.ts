@@ -3,7 +3,7 @@
  * whole history, and checks every message.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -20,13 +20,13 @@ import { FileChat } from './file-chat.ts';
 
 afterEach(restoreBudgets);
 
-it('a filter passes every part of its texts', () => {
+it('a filter passes every part of its texts', async () => {
   const anyText = fc.string({
     unit: fc.constantFrom('a', 'b', ' ', '\n', 'ü', '日', '😀'),
     maxLength: 30,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, anyText, anyText, (before, part, after) => {
       const filter = new Uint8Array(4_001);
       visitKeysOfText(before + part + after, (key) => addKey(filter, key));
@@ -136,7 +136,7 @@ function bySearch(
   return ids;
 }
 
-it('a search finds exactly what a plain scan finds, in the same order', () => {
+it('a search finds exactly what a plain scan finds, in the same order', async () => {
   const query = fc
     .tuple(fc.subarray(TERMS, { maxLength: 2 }), fc.subarray(FILTERS, { maxLength: 2 }))
     .map((parts) => parts.flat().join(' ') || 'tea');
@@ -150,7 +150,7 @@ it('a search finds exactly what a plain scan finds, in the same order', () => {
   const steps = fc.array(step, { maxLength: 60, size: 'max' });
 
   let results = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       steps,
       steps,

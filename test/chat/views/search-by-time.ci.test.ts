@@ -3,7 +3,7 @@
  * lines as a user, and `restartWith` reloads the chat with its messages in memory or in a history file.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
@@ -188,7 +188,7 @@ describe.each(STORAGES)('find, with messages in %s', (storage) => {
   const keyOfLine = ({ wallTimeMs, id }: Line): string => keyOf(wallTimeMs, id);
 
   // Each page begins where the previous one ended, so no match is skipped or repeated.
-  it('returns exactly the matches between two cursors, newest first, while the chat changes', () => {
+  it('returns exactly the matches between two cursors, newest first, while the chat changes', async () => {
     const scenario = fc.record({
       first: fc.array(imported, { minLength: 2, maxLength: 4 }),
       later: fc.array(step, { maxLength: 20, size: 'max' }),
@@ -203,7 +203,7 @@ describe.each(STORAGES)('find, with messages in %s', (storage) => {
       }),
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, ({ first, later, betweenPages, terms, isLate, sizes }) => {
         const chat = new ImportedChat();
         for (const it of [...first, ...later]) play(chat, it);

@@ -8,7 +8,7 @@
  * blocks called slabs, and only full ones move to the file.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
@@ -58,7 +58,7 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
     expect(chat.find('plain')).toEqual([]);
   });
 
-  it('finds each message once whose caption and file names have all words, at any page size', () => {
+  it('finds each message once whose caption and file names have all words, at any page size', async () => {
     // `budgets` is global. It sets the size of a page of results, and how much a search does in one request.
     const before = { ...budgets };
     onTestFinished(() => void Object.assign(budgets, before));
@@ -70,7 +70,7 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
     const query = fc.record({ words: fc.subarray(WORDS, { maxLength: 3 }), hasFile: fc.boolean() });
     const size = fc.integer({ min: 1, max: 6 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(message, { maxLength: 12 }),
         fc.array(query, { minLength: 5 }),

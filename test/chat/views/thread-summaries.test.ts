@@ -1,6 +1,6 @@
 /* The queries `thread` and `replies` find replies through an index. They must agree with a plain scan. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -166,7 +166,7 @@ function expectLikeScan(chat: QueryChat, isLate: boolean, reached: Situations): 
 }
 
 describe('threads and their summaries', () => {
-  it('equal those of a plain scan, also after a restart with a history file (property)', () => {
+  it('equal those of a plain scan, also after a restart with a history file (property)', async () => {
     const reached = new Situations();
     const property = fc.property(fc.noBias(fc.nat()), (seed) => {
       const dice = new Dice(seed);
@@ -177,7 +177,7 @@ describe('threads and their summaries', () => {
       expectLikeScan(chat.restartWith('the history file'), dice.oneIn(2), reached);
     });
 
-    reached.assert(property, randomRuns(40), [
+    await reached.assert(property, randomRuns(40), [
       'a removed parent',
       'a hidden reply',
       'a deleted first message',

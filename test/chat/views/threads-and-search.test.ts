@@ -4,7 +4,7 @@
  * room, and `erase` deletes a message.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -89,8 +89,8 @@ describe('a thread', () => {
     expect(users.texts('ann', tea)?.at(-1)).toBe('with milk?');
   });
 
-  it('is complete when read in pages', () => {
-    fc.assert(
+  it('is complete when read in pages', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 10 }), { minLength: 1, maxLength: 300 }), (distances) => {
         const users = new HallUsers();
         const first = users.say('ann', send('#hall', 'first'));

@@ -10,7 +10,7 @@
  * `Hall` is the server's state machine, and `Page` is the state of ann's web page, fed from it.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -239,7 +239,7 @@ describe('unread mentions', () => {
   it('agree in chats, badge, title, Activity, push and email', async () => {
     const steps = fc.array(step, { minLength: 5, maxLength: 30 });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 4 }), steps, async (beforeJoining, afterJoining) => {
+      fc.property(fc.array(step, { maxLength: 4 }), steps, async (beforeJoining, afterJoining) => {
         const hall = new Hall();
         const messages: Message[] = [];
 

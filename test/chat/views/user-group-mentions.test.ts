@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { withoutYielding } from '../../../src/base/work.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
@@ -122,8 +122,8 @@ class ModelledRoom {
   }
 }
 
-it('mentions of user groups match a model on warm and restored nodes, while members and names change', () => {
-  fc.assert(
+it('mentions of user groups match a model on warm and restored nodes, while members and names change', async () => {
+  await fc.assert(
     fc.property(fc.noBias(fc.nat()), (seed) => {
       const dice = new Dice(seed);
       const room = new ModelledRoom();

@@ -230,8 +230,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('message visibility', () => {
-  it('agrees across all views after random joins, leaves, blocks, edits and deletions', () => {
-    fc.assert(
+  it('agrees across all views after random joins, leaves, blocks, edits and deletions', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const users = new ThreeUsers();
         for (const name of ['bob', 'cleo']) for (const room of ROOMS) users.do(name, join(room));
@@ -250,7 +250,7 @@ describe('message visibility', () => {
     );
   });
 
-  it('is the same from the history file, also for edits that older rules have stored', () => {
+  it('is the same from the history file, also for edits that older rules have stored', async () => {
     // Version 3 is the last whose edits a node has to find by scanning.
     const versions = [3, RULES.length];
     const situations = new Situations(...versions.map((it) => `an edit of version ${it} hides a message`));
@@ -277,7 +277,7 @@ describe('message visibility', () => {
       const isHidden = idsOf('edited').some((id) => idsOf('deleted').includes(id));
       situations.note(`an edit of version ${version} hides a message`, isHidden);
     });
-    assertCovering(property, 40, situations.reached);
+    await assertCovering(property, 40, situations.reached);
   });
 
   it('hides earlier messages from new members, even if they are edited or deleted later', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Latencies } from '../../../src/cli/local/bench.ts';
 
@@ -13,9 +13,9 @@ describe('Latencies', () => {
     expect([0.01, 0.5, 0.99, 1].map((q) => latencies.quantile(q))).toEqual([1, 50, 99, 100]);
   });
 
-  it('keeps every sample, including those added after a quantile was read', () => {
+  it('keeps every sample, including those added after a quantile was read', async () => {
     const times = fc.array(fc.integer({ min: 0, max: 1_000_000 }), { minLength: 1, maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(times, times, (before, after) => {
         const latencies = new Latencies();
         for (const ms of before) latencies.add(ms);

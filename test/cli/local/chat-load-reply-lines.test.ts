@@ -3,7 +3,7 @@
  * neither.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReplyLines, classifyByPrefix, type LineMeaning } from '../../../src/cli/local/chat-load.ts';
 
@@ -24,11 +24,11 @@ describe('ReplyLines', () => {
     expect(meanings).toEqual(['acknowledged', 'acknowledged', 'other', 'refused', 'refused']);
   });
 
-  it('gives the same result however the bytes are split into chunks', () => {
+  it('gives the same result however the bytes are split into chunks', async () => {
     const texts = fc.array(fc.constantFrom('message from x', 'Sender', 'Sender y', 'b', ''), {
       maxLength: 20,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.array(fc.nat({ max: 200 }), { maxLength: 10 }), (lines, cuts) => {
         const bytes = Buffer.from(lines.map((line) => `${line}\n`).join(''));
         const fromOneChunk: LineMeaning[] = [];

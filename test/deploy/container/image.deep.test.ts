@@ -214,7 +214,7 @@ describe.runIf(skipReason === null)(
       await untilRunning();
 
       expect(await docker.type(status)).toContain('leader n1');
-      expect(await docker.type('docker exec conclave node --version')).toMatch(/^v24\./);
+      expect(await docker.type('docker exec conclave node --version')).toMatch(/^v26\./);
       expect(await docker.type('docker exec conclave cat /proc/1/status')).toMatch(/^Uid:(\t1000){4}$/m);
       expect(await healthCheck('conclave')).toBe(0);
       expect(docker.container('conclave').main.output).toContain("created the cluster's secret");

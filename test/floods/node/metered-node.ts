@@ -79,7 +79,7 @@ export class MeteredNode {
   async receiveAtOnce(write: () => void): Promise<void> {
     const flag = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
     const unblocked = this.call('block', flag);
-    await Promise.race([unblocked, (Atomics as unknown as AsyncAtomics).waitAsync(flag, 0, 0).value]);
+    await Promise.race([unblocked, Atomics.waitAsync(flag, 0, 0).value]);
 
     try {
       write();
@@ -122,9 +122,4 @@ export class MeteredNode {
 interface PendingCall {
   readonly resolve: (result: never) => void;
   readonly reject: (error: Error) => void;
-}
-
-/** Node 20 has this, but the types of ES2023 lack it. */
-interface AsyncAtomics {
-  waitAsync(array: Int32Array, index: number, value: number): { readonly value: unknown };
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
 import { firstMessageId } from '../../../src/node/backups/first-message-id.ts';
@@ -6,7 +6,7 @@ import { firstMessageId } from '../../../src/node/backups/first-message-id.ts';
 const START_MS = Date.UTC(2026, 5, 1);
 
 describe('firstMessageId', () => {
-  it('exceeds every ID assigned so far, whichever backups are restored in whichever order', () => {
+  it('exceeds every ID assigned so far, whichever backups are restored in whichever order', async () => {
     const round = fc.record({
       runsForMs: fc.integer({ min: 1_000, max: 30 * DAY_MS }),
       messages: fc.nat(50_000),
@@ -29,7 +29,7 @@ describe('firstMessageId', () => {
         expect(nextId).toBeGreaterThan(highestId);
       }
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('skips many IDs even if the clock says 1970', () => {

@@ -3,7 +3,7 @@
  * record of how long each member has run the release, and checks every switch against it.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/units.ts';
 import { RulesSwitch } from '../../../src/node/switch/rules-switch.ts';
@@ -151,7 +151,7 @@ describe('the automatic switch of the rules', () => {
   it('waits for a week on every member, a backup and the end of a hold, and no longer', async () => {
     const situations = new Situations('switch among the events', 'failed backup', 'change during a backup');
 
-    const property = fc.asyncProperty(fc.integer({ min: 1, max: 3 }), events, async (size, drawn) => {
+    const property = fc.property(fc.integer({ min: 1, max: 3 }), events, async (size, drawn) => {
       const cluster = new Cluster(size);
       for (const { name, target, isDuringBackup, afterMs } of drawn) {
         await cluster.pass(afterMs);

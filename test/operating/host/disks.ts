@@ -172,7 +172,7 @@ class Call {
 
     const blocksOf = (space: DiskSpace): number => FREE_BYTES[space] / BLOCK_BYTES;
     return {
-      value: { bsize: BLOCK_BYTES, blocks: blocksOf('ample'), bavail: blocksOf(spaceAt(this.#path)) },
+      value: { frsize: BLOCK_BYTES, blocks: blocksOf('ample'), bavail: blocksOf(spaceAt(this.#path)) },
     };
   }
 

@@ -5,7 +5,7 @@
  * the checker behind `conclave replay` must find every step legal.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { checkSteps } from '../../../src/cli/replay/check-steps.ts';
 import { refusalsOf } from '../../../src/cli/replay/refusals.ts';
@@ -23,7 +23,7 @@ const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
   size: 'max',
 });
 
-it('replays and accepts recordings of random schedules, whole or one segment at a time', () => {
+it('replays and accepts recordings of random schedules, whole or one segment at a time', async () => {
   const seen = new Set<string>();
   const check = (eventChoices: readonly number[]): void => {
     // n1 to n3 are the voters, and n4 and n5 may join.
@@ -69,7 +69,7 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
   };
 
   // The schedules were not trivial: some took a snapshot, and some could be drawn as a diagram.
-  assertCovering(fc.property(choices, check), randomRuns(120), () => ({
+  await assertCovering(fc.property(choices, check), randomRuns(120), () => ({
     snapshot: seen.has('snapshot-taken'),
     diagram: seen.has('diagram'),
   }));

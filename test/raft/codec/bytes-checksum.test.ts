@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { shortChecksum, continueChecksum, joinChecksums } from '../../../src/raft/codec/bytes.ts';
 
 describe('incremental CRC-32', () => {
-  it('continueChecksum, joinChecksums and shortChecksum match the CRC of the joined bytes', () => {
-    fc.assert(
+  it('continueChecksum, joinChecksums and shortChecksum match the CRC of the joined bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.uint8Array({ maxLength: 300 }), (first, second) => {
         const together = crc32(Buffer.concat([first, second]));
         expect(continueChecksum(crc32(first), second)).toBe(together);

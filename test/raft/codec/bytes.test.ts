@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, CodecError } from '../../../src/raft/codec/bytes.ts';
 
 describe('ByteWriter and ByteReader', () => {
-  it('round-trip every field type, whatever the initial capacity', () => {
+  it('round-trip every field type, whatever the initial capacity', async () => {
     const fields = fc.tuple(
       fc.nat({ max: 255 }),
       fc.nat({ max: 0xffff_ffff }),
@@ -12,7 +12,7 @@ describe('ByteWriter and ByteReader', () => {
       fc.uint8Array(),
       fc.string({ unit: 'grapheme' }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fields, fc.nat({ max: 40 }), ([u8, u32, u64, f64, blob, text], capacity) => {
         const bytes = new ByteWriter(capacity)
           .u8(u8)

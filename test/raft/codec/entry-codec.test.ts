@@ -18,8 +18,8 @@ const sampleEntry = () =>
   });
 
 describe('sealEntry and decodeEntry', () => {
-  it('round-trip an entry at any offset in a buffer', () => {
-    fc.assert(
+  it('round-trip an entry at any offset in a buffer', async () => {
+    await fc.assert(
       fc.property(entry, fc.nat({ max: 20 }), fc.nat({ max: 20 }), (entry, before, after) => {
         const bytes = new Uint8Array(before + entry.bytes.byteLength + after).fill(0xaa);
         bytes.set(entry.bytes, before);
@@ -60,8 +60,8 @@ describe('sealEntry and decodeEntry', () => {
     expect(() => sealEntry(term(1), logIndex(1), proposal)).toThrow(CodecError);
   });
 
-  it('throw only CodecError for random bytes', () => {
-    fc.assert(
+  it('throw only CodecError for random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expect(() => decodeEntry(bytes, 0)).toThrow(CodecError);
       }),

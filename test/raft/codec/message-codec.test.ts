@@ -51,9 +51,9 @@ const expectDecodesOrThrowsCodecError = (bytes: Uint8Array): void => {
 };
 
 describe('encodeMessage and decodeMessage', () => {
-  it('round-trip every kind of message', () => {
+  it('round-trip every kind of message', async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(message, (message) => {
         seen.add(message.kind);
         expect(decodeMessage(encodeMessage(message))).toEqual(message);
@@ -128,13 +128,13 @@ describe('encodeMessage and decodeMessage', () => {
     expect(() => decodeMessage(Uint8Array.of(99, 1, 0, 0, 0, 0, 0, 0, 0))).toThrow(/unknown kind, 99/);
   });
 
-  it('throw only CodecError for random bytes', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), expectDecodesOrThrowsCodecError), {
+  it('throw only CodecError for random bytes', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), expectDecodesOrThrowsCodecError), {
       numRuns: 2000,
     });
   });
 
-  it('throw only CodecError for messages with changed or missing bytes', () => {
+  it('throw only CodecError for messages with changed or missing bytes', async () => {
     // Each frame loses its last `cut` bytes, and has the byte at `at` replaced.
     const damage = fc.record({
       message,
@@ -143,7 +143,7 @@ describe('encodeMessage and decodeMessage', () => {
       cut: fc.nat({ max: 5 }),
       checksums: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(damage, ({ message, at, byte, cut, checksums }) => {
         const intact = encodeMessage(message);
         const frame = intact.slice(0, Math.max(1, intact.byteLength - cut));

@@ -7,7 +7,7 @@
  * the entries above `after`, each of which has `BYTES_PER_COMMAND` bytes here.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EntryChunks } from '../../../src/raft/core/entry-chunks.ts';
 import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
@@ -134,9 +134,9 @@ describe('Log after compaction (§7)', () => {
     }).toThrow(RaftInvariantError);
   });
 
-  it('matches an array model under random drops, truncations and appends', () => {
+  it('matches an array model under random drops, truncations and appends', async () => {
     const step = fc.record({ kind: fc.constantFrom('drop', 'cut', 'append'), by: fc.nat({ max: 2500 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const log = longLog();
         const model = Array.from(log.slice(logIndex(1), logIndex(LONG_LOG_LENGTH), Infinity));

@@ -6,7 +6,7 @@
  * the entries from `index` on were removed, and `forgetBefore(index)` that `index` is committed.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { logIndex, NO_INDEX } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
@@ -100,7 +100,7 @@ describe('MembershipTracker after random appends, commits, truncations and resta
     fc.nat(9),
   );
 
-  it('has the latest membership in the log, and the previous one while that is uncommitted', () => {
+  it('has the latest membership in the log, and the previous one while that is uncommitted', async () => {
     const situations = new Situations('a commit between two changes', 'a rollback of several changes');
 
     const property = fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
@@ -139,6 +139,6 @@ describe('MembershipTracker after random appends, commits, truncations and resta
         expect(tracker.fallback?.index).toBe(latest!.index > commitIndex ? previous?.index : undefined);
       }
     });
-    assertCovering(property, 100, situations.reached);
+    await assertCovering(property, 100, situations.reached);
   });
 });

@@ -7,7 +7,7 @@
  * data as the cluster can survive; 'none' and 'any' change that.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EVENT_KINDS, RandomSchedule } from './support/random-schedule.ts';
 import { voters } from './support/memberships.ts';
@@ -31,7 +31,7 @@ describe('random schedules with compaction, membership changes and lost disks', 
   it.each([
     ['three voters and two joining nodes', [n1, n2, n3], [n4, n5]],
     ['five voters', FIVE, []],
-  ] as const)('stay safe and recover after healing, with %s', (_, initialVoters, joiners) => {
+  ] as const)('stay safe and recover after healing, with %s', async (_, initialVoters, joiners) => {
     const seen = { elections: 0, commits: 0, installed: 0, changed: 0 };
     const check = (eventChoices: readonly number[]): void => {
       const schedule = new RandomSchedule(initialVoters, joiners);
@@ -44,10 +44,10 @@ describe('random schedules with compaction, membership changes and lost disks', 
       seen.changed += safety.membershipsCommitted;
     };
     // An idle schedule is trivially safe, so check that each kind of event happened.
-    assertCovering(fc.property(choices, check), RUNS, () => happened(seen));
+    await assertCovering(fc.property(choices, check), RUNS, () => happened(seen));
   });
 
-  it('stay safe when five voters shrink to one and regrow, and removed members are re-added', () => {
+  it('stay safe when five voters shrink to one and regrow, and removed members are re-added', async () => {
     const seen = { regrown: 0, readded: 0 };
     const check = (eventChoices: readonly number[]): void => {
       const schedule = new RandomSchedule(FIVE, [], 'none');
@@ -57,7 +57,7 @@ describe('random schedules with compaction, membership changes and lost disks', 
       if (sizes.includes(1) && Math.max(...sizes.slice(sizes.indexOf(1))) >= 3) seen.regrown += 1;
       seen.readded += readded;
     };
-    assertCovering(fc.property(choices, check), RUNS, () => happened(seen));
+    await assertCovering(fc.property(choices, check), RUNS, () => happened(seen));
   });
 
   it('allow the only remaining voter to elect itself when it suspects its old leader', () => {
@@ -71,7 +71,7 @@ describe('random schedules with compaction, membership changes and lost disks', 
     expect(cluster.core(n2).role).toBe('leader');
   });
 
-  it('stay safe, though possibly unavailable, when too many disks lose their data', () => {
+  it('stay safe, though possibly unavailable, when too many disks lose their data', async () => {
     // So many disks are lost that only one schedule in twelve commits anything.
     const seen = { commits: 0 };
     const check = (eventChoices: readonly number[]): void => {
@@ -81,6 +81,6 @@ describe('random schedules with compaction, membership changes and lost disks', 
       schedule.safety.check();
       seen.commits += schedule.safety.committedCount;
     };
-    assertCovering(fc.property(choices, check), randomRuns(200), () => happened(seen));
+    await assertCovering(fc.property(choices, check), randomRuns(200), () => happened(seen));
   });
 });

@@ -4,7 +4,7 @@
  * all faults, and checks that the cluster recovers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { EVENT_KINDS, RandomSchedule, BASIC_EVENT_KINDS } from './support/random-schedule.ts';
 import { SAFETY_PROPERTIES } from './support/safety-checker.ts';
@@ -25,7 +25,7 @@ describe('random schedules with lost, duplicated and reordered messages, crashes
   it.each([
     ['three', THREE],
     ['five', FIVE],
-  ] as const)(`%s nodes keep ${SAFETY_PROPERTIES.join(', ')}, and recover`, (_, ids) => {
+  ] as const)(`%s nodes keep ${SAFETY_PROPERTIES.join(', ')}, and recover`, async (_, ids) => {
     let elections = 0;
     let commits = 0;
     const check = (eventChoices: readonly number[]): void => {
@@ -36,7 +36,7 @@ describe('random schedules with lost, duplicated and reordered messages, crashes
       schedule.heal();
     };
     // An idle schedule is trivially safe, so check that elections and commits happened.
-    assertCovering(fc.property(choices, check), RUNS, (runs) => ({
+    await assertCovering(fc.property(choices, check), RUNS, (runs) => ({
       elections: elections > runs,
       commits: commits > runs,
     }));

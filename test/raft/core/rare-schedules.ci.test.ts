@@ -4,7 +4,7 @@
  * and `heal` checks that the cluster recovers.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { Effect } from '../../../src/raft/core/effect.ts';
 import { Situations } from '../../support/generated-runs.ts';
@@ -36,7 +36,7 @@ function situationOf(effect: Effect): string {
 }
 
 describe('random schedules with all kinds of events', () => {
-  it('stay safe and recover through truncations, transfers, failed reads and refused changes', () => {
+  it('stay safe and recover through truncations, transfers, failed reads and refused changes', async () => {
     const situations = new Situations(...SITUATIONS);
     const schedules = fc.record({
       voterCount: fc.integer({ min: 3, max: 5 }),
@@ -51,6 +51,6 @@ describe('random schedules with all kinds of events', () => {
       for (const { effect } of schedule.cluster.effects) situations.note(situationOf(effect));
       schedule.heal();
     });
-    assertCovering(property, randomRuns(1_200), situations.reached);
+    await assertCovering(property, randomRuns(1_200), situations.reached);
   });
 });

@@ -5,7 +5,7 @@
  * for the state machine.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { CodecError } from '../../../src/raft/codec/bytes.ts';
@@ -93,7 +93,7 @@ describe('snapshot chunk and progress frames', () => {
 });
 
 describe('members, snapshot and version decoders', () => {
-  it('throw only CodecError on random bytes (property)', () => {
+  it('throw only CodecError on random bytes (property)', async () => {
     const readers = [
       decodeMembers,
       (bytes: Uint8Array) => new SnapshotHeadReader().add(bytes),
@@ -108,7 +108,7 @@ describe('members, snapshot and version decoders', () => {
     ];
 
     // The input is pure noise, or the first `at` bytes of a valid encoding followed by noise.
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 80 }),
         fc.constantFrom(...validEncodings, null),

@@ -5,7 +5,7 @@
  * process runs.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import {
@@ -71,8 +71,8 @@ describe('Sessions', () => {
     expect(sessions.classify(batch(2, 1, 1)).kind).toBe('wrong-incarnation');
   });
 
-  it('applies every command once, despite resends, overlaps and reordering (property)', () => {
-    fc.assert(
+  it('applies every command once, despite resends, overlaps and reordering (property)', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 })), {
           maxLength: 60,
@@ -118,12 +118,12 @@ describe('command batch and incarnation payloads', () => {
     expect(decodeIncarnation(encodeIncarnation(incarnation))).toEqual(incarnation);
   });
 
-  it('throw only CodecError on random bytes (property)', () => {
+  it('throw only CodecError on random bytes (property)', async () => {
     const readers = [
       (bytes: Uint8Array) => forEachCommand(decodeCommandBatch(bytes), () => undefined),
       decodeIncarnation,
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, hasValidFormat) => {
         // The first byte is the format. A valid one lets the decoder read further.
         if (hasValidFormat && bytes.length > 0) bytes[0] = 1;

@@ -1,6 +1,6 @@
 /* The parts of Raft that hold messages back, each against a plain queue. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 import type { Durability } from '../../../src/raft/core/durability.ts';
 import { withoutContent, type Entry } from '../../../src/raft/core/entry.ts';
@@ -37,7 +37,7 @@ const readResponse = (id: number): Message => ({
 });
 const vote = (granted: boolean): Message => ({ kind: 'request-vote-response', term: term(3), granted });
 
-it('the gate releases no message before its write, and drops only what a released one replaces', () => {
+it('the gate releases no message before its write, and drops only what a released one replaces', async () => {
   // Only the leader of the term gets acceptances.
   const anyMessage = fc.oneof(
     fc.record({ to: fc.constant(n2), message: fc.nat(3).map(acceptance) }),
@@ -82,7 +82,7 @@ it('the gate releases no message before its write, and drops only what a release
       }
     },
   );
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
 /** An append of `count` entries after the index `prev`. */
@@ -94,7 +94,7 @@ const appendOf = (prev: number, count: number, commit = 0, inTerm = 3): AppendEn
     commit,
   ) as AppendEntries;
 
-it('appends that wait for the disk go out complete and in order, or are lost with all behind them', () => {
+it('appends that wait for the disk go out complete and in order, or are lost with all behind them', async () => {
   const anyAppend = fc.record({ to: anyPeer, evicted: fc.array(fc.boolean(), { maxLength: 3 }) });
   const anyEvent = fc.record({
     to: anyPeer,
@@ -161,10 +161,10 @@ it('appends that wait for the disk go out complete and in order, or are lost wit
       expectEqual(sent, expected);
     },
   );
-  fc.assert(property, { numRuns: randomRuns(6_000) });
+  await fc.assert(property, { numRuns: randomRuns(6_000) });
 });
 
-it('the outbox keeps the order, drops only what a later message repeats, and holds nothing beyond a tick', () => {
+it('the outbox keeps the order, drops only what a later message repeats, and holds nothing beyond a tick', async () => {
   const [small, anyTerm] = [fc.nat(2), fc.constantFrom(3, 3, 3, 4)];
   const anyMessage = fc.oneof(
     fc
@@ -239,5 +239,5 @@ it('the outbox keeps the order, drops only what a later message repeats, and hol
       }
     },
   );
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

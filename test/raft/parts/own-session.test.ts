@@ -5,7 +5,7 @@
  * Each command must get one outcome, which must be true.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
@@ -116,7 +116,7 @@ function newNode() {
   return { step, inputs, reports, submitted, tookEffect, sent };
 }
 
-it('OwnSession reports each command once, and never as without effect if it took effect', () => {
+it('OwnSession reports each command once, and never as without effect if it took effect', async () => {
   const healthy = ['tick', 'deliver', 'answer', 'apply'];
   const input = fc.constantFrom(...Object.keys(newNode().inputs), 'submit', 'submit', ...healthy);
   const seen = { applied: false, voided: false, withdrawn: false, lost: false };
@@ -134,5 +134,5 @@ it('OwnSession reports each command once, and never as without effect if it took
       Object.assign(seen, { [outcome]: true });
     }
   });
-  assertCovering(property, randomRuns(12_000), () => seen);
+  await assertCovering(property, randomRuns(12_000), () => seen);
 });

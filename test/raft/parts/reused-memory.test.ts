@@ -1,6 +1,6 @@
 /* The parts of Raft that reuse memory, each against plain copies. Every command is filled with its number. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ReusedSlabs } from '../../../src/base/memory.ts';
 import { submissionId } from '../../../src/base/ordered-log.ts';
@@ -22,7 +22,7 @@ const stepsOf = <const Kind extends string>(
 ) => fc.array(fc.record({ kind: fc.constantFrom(...kinds), by }), { minLength: maxLength / 2, maxLength });
 const filled = (length: number, number: number): Buffer => Buffer.alloc(length, number);
 
-it('a submitter sends each command intact under its number, whatever was withdrawn, applied or resent', () => {
+it('a submitter sends each command intact under its number, whatever was withdrawn, applied or resent', async () => {
   // A slab has 64 KiB, so a few of these commands fill one, and the last needs its own.
   const LENGTHS = [0, 3, 20_000, 32_764, 70_000];
   const limits = {
@@ -93,10 +93,10 @@ it('a submitter sends each command intact under its number, whatever was withdra
     for (let round = 0; round < 3 * commands.length; round += 1) [send, apply].forEach((step) => step());
     expectEqual([appliedSeq, submitter.pendingCount, submitter.meter.bytes], [commands.length, 0, 0]);
   });
-  fc.assert(property, { numRuns: randomRuns(3_600) });
+  await fc.assert(property, { numRuns: randomRuns(3_600) });
 });
 
-it('a piece of a reused slab keeps its bytes until it is freed, and never shows those of another', () => {
+it('a piece of a reused slab keeps its bytes until it is freed, and never shows those of another', async () => {
   const property = fc.property(stepsOf(['copy', 'copy', 'copy', 'undo', 'free'], fc.nat(17), 60), (steps) => {
     const slabs = new ReusedSlabs(64);
     const pieces: { piece: Uint8Array; bytes: Buffer; mayBeFreed: boolean }[] = [];
@@ -117,10 +117,10 @@ it('a piece of a reused slab keeps its bytes until it is freed, and never shows 
     for (const { piece, bytes, mayBeFreed } of pieces)
       expectEqual(piece.length === 0 ? mayBeFreed : bytes.equals(piece), true);
   });
-  fc.assert(property, { numRuns: randomRuns(3_600) });
+  await fc.assert(property, { numRuns: randomRuns(3_600) });
 });
 
-it('the log in memory equals an array, also across the end of a chunk, and releases only what it may', () => {
+it('the log in memory equals an array, also across the end of a chunk, and releases only what it may', async () => {
   // A chunk has 1,024 entries, so these logs begin just before the end of one.
   const anyBase = fc.integer({ min: 1_019, max: 1_025 });
   const kinds = ['append', 'append', 'cut', 'drop', 'release'] as const;
@@ -156,5 +156,5 @@ it('the log in memory equals an array, also across the end of a chunk, and relea
       expectEqual(log.bytesInMemory, (base + entries.length - released) * BYTES_PER_COMMAND);
     }
   });
-  fc.assert(property, { numRuns: randomRuns(6_000) });
+  await fc.assert(property, { numRuns: randomRuns(6_000) });
 });

@@ -1,6 +1,6 @@
 /* The parts of Raft that merge writes or track them, each against a disk that does one write at a time. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Durability } from '../../../src/raft/core/durability.ts';
 import { logIndex, NO_INDEX, writeSeq } from '../../../src/raft/core/ids.ts';
@@ -43,7 +43,7 @@ function writeOf({ votes, drops, by, appends }: Step, number: number, before: Di
   };
 }
 
-it('a merged batch leaves the disk as its writes would, one after the other', () => {
+it('a merged batch leaves the disk as its writes would, one after the other', async () => {
   const property = fc.property(anySteps, (steps) => {
     const batcher = new PersistBatcher();
     let [naive, merged] = [EMPTY_DISK, EMPTY_DISK];
@@ -62,10 +62,10 @@ it('a merged batch leaves the disk as its writes would, one after the other', ()
       expectEqual([merged, ticket, batcher.take()], [naive, write.ticket, null]);
     }
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it('an entry counts as durable exactly when the disk has it, and no pending write will drop it', () => {
+it('an entry counts as durable exactly when the disk has it, and no pending write will drop it', async () => {
   const property = fc.property(anySteps, (steps) => {
     const durability = new Durability(EMPTY_DISK.hardState, NO_INDEX);
     const pending: Persist[] = [];
@@ -95,5 +95,5 @@ it('an entry counts as durable exactly when the disk has it, and no pending writ
       expectEqual(durability.voteTicket, memory.hardState.term);
     }
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

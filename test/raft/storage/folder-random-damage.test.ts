@@ -108,7 +108,7 @@ const newestSegment = ({ disk }: FolderFixture): number =>
   disk.list().findLastIndex((name) => name.startsWith('log-') && usedBytes(disk, name) > 0);
 
 describe('a randomly damaged data folder', () => {
-  it('recovers all acknowledged data or reports the loss, and never deletes data', () => {
+  it('recovers all acknowledged data or reports the loss, and never deletes data', async () => {
     // Each outcome must occur, and each kind of damage must be detected on its own.
     const situations = new Situations<string>('sound', 'suspect', 'damaged', 'flip', 'cut', 'zero', 'lose');
 
@@ -157,7 +157,7 @@ describe('a randomly damaged data folder', () => {
     check(false, [flipVersionBit(folders[0])]);
     check(false, [cutEnd(folders[0])]);
     const property = fc.property(fc.boolean(), fc.array(anyDamage, { minLength: 1, maxLength: 3 }), check);
-    assertCovering(property, 300, situations.reached);
+    await assertCovering(property, 300, situations.reached);
   });
 
   it('opens with a corrupt identity.json only if peers can repair it', () => {

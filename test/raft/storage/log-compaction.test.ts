@@ -223,8 +223,8 @@ describe('resetting the log to a snapshot', () => {
 });
 
 describe('random appends, resets, compactions and kills', () => {
-  it('never lose an acknowledged entry that the snapshot does not cover', () => {
-    assertRecovers(COMPACTIONS, ['kill'], randomRuns(300));
+  it('never lose an acknowledged entry that the snapshot does not cover', async () => {
+    await assertRecovers(COMPACTIONS, ['kill'], randomRuns(300));
   });
 
   it('recover a log that starts with a truncation after only the later of two segments was deleted', () => {

@@ -5,7 +5,7 @@ describe('log recovery after any mix of kills and power failures', () => {
   it.each([
     ['appends and truncations', WRITES],
     ['compactions and resets', COMPACTIONS],
-  ])('restores every acknowledged entry and vote during %s', (_, steps) => {
-    assertRecovers(steps, ['kill', 'crash', 'kill, then crash'], 400);
+  ])('restores every acknowledged entry and vote during %s', async (_, steps) => {
+    await assertRecovers(steps, ['kill', 'crash', 'kill, then crash'], 400);
   });
 });

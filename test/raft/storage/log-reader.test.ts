@@ -1,6 +1,6 @@
 /* Tests `readEntries`, which reads entries back from the log's segment files, here on a simulated disk. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { LogIndex, Term } from '../../../src/raft/core/ids.ts';
@@ -111,7 +111,7 @@ it('returns null for entries that are compacted, missing or damaged', () => {
   expect(readBack(fixture, positions([59, 1], [60, 1]))).toBeNull();
 });
 
-it('never returns wrong entries during truncations, and always returns retained ones', () => {
+it('never returns wrong entries during truncations, and always returns retained ones', async () => {
   // `size` is a random number from which each step derives its position and count.
   const step = fc.record({
     kind: fc.constantFrom('append', 'append', 'truncate', 'read', 'disk'),
@@ -171,7 +171,7 @@ it('never returns wrong entries during truncations, and always returns retained 
     expect(pendingReads).toBe(0);
   };
   const steps = fc.array(fc.noBias(step), { minLength: 40, maxLength: 80 });
-  assertCovering(fc.property(steps, check), randomRuns(120), situations.reached);
+  await assertCovering(fc.property(steps, check), randomRuns(120), situations.reached);
 });
 
 describe('cached read positions', () => {

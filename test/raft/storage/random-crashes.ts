@@ -3,7 +3,7 @@
  * the process. A `crash` is a power failure, which also loses unsynced data.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { seededRandom, type Random } from '../../../src/raft/core/random.ts';
@@ -57,11 +57,11 @@ const COMPACTION_SITUATIONS = [
 type Situation = (typeof WRITE_SITUATIONS | typeof COMPACTION_SITUATIONS)[number];
 
 /** Plays at least `runs` scenarios, and fails unless they reach all situations that these steps allow. */
-export function assertRecovers(
+export async function assertRecovers(
   steps: readonly Step[],
   interruptions: readonly Interruption[],
   runs: number,
-): void {
+): Promise<void> {
   const processRun = fc.record({
     steps: fc.array(fc.constantFrom(...steps), { maxLength: 60 }),
     interruption: fc.constantFrom(...interruptions),
@@ -76,7 +76,7 @@ export function assertRecovers(
   const ofCompactions = steps.includes('snapshot') ? COMPACTION_SITUATIONS : [];
   const situations = new Situations<Situation>(...WRITE_SITUATIONS, ...ofCompactions);
   const property = fc.property(scenarios, (scenario) => play(scenario, situations));
-  assertCovering(property, runs, situations.reached);
+  await assertCovering(property, runs, situations.reached);
 }
 
 /** After each restart, the log must contain every acknowledged batch, and nothing that was never written. */

@@ -4,7 +4,7 @@
  * data.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   LogDamagedError,
@@ -443,7 +443,7 @@ describe('writing a snapshot to a full disk', () => {
 describe('snapshots that are taken, received and read in random order', () => {
   const step = fc.tuple(fc.constantFrom('take', 'receive', 'open', 'open', 'close'), fc.nat(11));
 
-  it('stay on the disk exactly while they are the newest or have a reader', () => {
+  it('stay on the disk exactly while they are the newest or have a reader', async () => {
     const situations = new Situations(
       'a replaced snapshot loses one of its readers',
       'a replaced snapshot loses its last reader',
@@ -489,6 +489,6 @@ describe('snapshots that are taken, received and read in random order', () => {
       }
       expect(newestPieces(fixture)).toEqual([newest.piece]);
     });
-    assertCovering(property, 50, situations.reached);
+    await assertCovering(property, 50, situations.reached);
   });
 });

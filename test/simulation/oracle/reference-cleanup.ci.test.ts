@@ -75,9 +75,9 @@ function nodeCommand(dice: Dice, { all, lines, hooks }: ReferenceConversations):
   );
 }
 
-it('purges, and commands for abandoned rooms, leave the lines and views of the reference model', () => {
+it('purges, and commands for abandoned rooms, leave the lines and views of the reference model', async () => {
   const reached = new Situations();
-  reached.assert(
+  await reached.assert(
     fc.property(fc.noBias(fc.nat()), (seed) => {
       const dice = new Dice(seed);
       const { chat, checker, model, conversations, apply } = refusingChat();

@@ -13,7 +13,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { drawPlan } from '../faults/draw-plan.ts';
 import { ndjsonTrace } from '../report/ndjson-trace.ts';
@@ -170,7 +170,7 @@ describe('TraceChecker on traces of simulated runs', () => {
     expect(() => checkTrace(withWrongTerm)).toThrow(TraceRejected);
   });
 
-  it('rejects any line with a wrong term, vote, commit index, role, log length or durable index', () => {
+  it('rejects any line with a wrong term, vote, commit index, role, log length or durable index', async () => {
     const corruptions: readonly ((line: TraceLine) => TraceLine)[] = [
       (line) => ({ ...line, state: { ...line.state, term: line.state.term + 1 } }),
       (line) => ({ ...line, state: { ...line.state, vote: line.state.vote === 'n1' ? 'n2' : 'n1' } }),
@@ -188,7 +188,7 @@ describe('TraceChecker on traces of simulated runs', () => {
     const checkedLines = lines.filter((line) => line.name !== 'Crash' && !firstSeen.has(line));
 
     // Each run applies one random corruption to one random line.
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat({ max: checkedLines.length - 1 }),
         fc.nat({ max: corruptions.length - 1 }),

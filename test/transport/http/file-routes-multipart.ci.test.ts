@@ -2,7 +2,7 @@
 
 import { PassThrough } from 'node:stream';
 import type { IncomingMessage } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fileInForm } from '../../../src/transport/http/file-routes.ts';
 
@@ -49,7 +49,7 @@ describe('fileInForm', () => {
 
   it('returns the exact bytes of the file for any chunk size', async () => {
     await fc.assert(
-      fc.asyncProperty(bytes, fc.integer({ min: 1, max: 300 }), async (content, size) => {
+      fc.property(bytes, fc.integer({ min: 1, max: 300 }), async (content, size) => {
         const form = Buffer.concat([Buffer.from(FRAME[0]), content, Buffer.from(FRAME[1])]);
         expect(await read(toChunks(form, size))).toEqual(content);
       }),
@@ -81,7 +81,7 @@ describe('fileInForm', () => {
       ': \r\n',
     );
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.oneof(formFragment, fc.string()), { maxLength: 40 }),
         fc.integer({ min: 1, max: 300 }),
         async (lines, size) => {

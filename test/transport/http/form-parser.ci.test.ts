@@ -9,7 +9,7 @@
  */
 
 import { Dicer } from '@fastify/busboy';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { declaredBoundary } from '../../../src/transport/http/form-parser.ts';
 import { multipartForm } from '../../../src/transport/webhooks/webhook-forms.ts';
@@ -100,7 +100,7 @@ describe('a form', () => {
     const values = fc.array(fc.array(text).map((texts) => texts.join('')));
     const boundaries = fc.stringMatching(/^b[b"\\;= ]{0,8}b$/);
     await fc.assert(
-      fc.asyncProperty(values, boundaries, async (sent, boundary) => {
+      fc.property(values, boundaries, async (sent, boundary) => {
         const body = `${sent.map((value) => field('a', value, boundary)).join('')}--${boundary}--\r\n`;
         const declared = declaredBoundary(`multipart/form-data; boundary=${JSON.stringify(boundary)}`);
         const form = sent.map((value) => ['a', value]);

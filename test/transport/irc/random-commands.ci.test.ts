@@ -1,6 +1,6 @@
 /* A fuzz test: random IRC commands, each followed by a PING that must still be answered. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { COMMANDS } from '../../../src/transport/irc/commands/index.ts';
@@ -28,7 +28,7 @@ const TAGS = [
 ];
 
 /** An exception in one client's command would crash the node for all users. */
-test('an IRC session stays responsive after any command with random parameters', () => {
+test('an IRC session stays responsive after any command with random parameters', async () => {
   const names = [...COMMANDS.keys()].filter((name) => name !== 'QUIT');
   const situations = new Situations(...names.flatMap((name) => [name, `${name} #tea`]));
 
@@ -58,5 +58,5 @@ test('an IRC session stays responsive after any command with random parameters',
     // No refusal has shown an example of the line protocol, or referred to its documentation.
     expect(ann.received, `run ${seed}`).not.toMatch(/ as in \w+\||in the documentation/);
   });
-  assertCovering(property, randomRuns(120), situations.reached);
+  await assertCovering(property, randomRuns(120), situations.reached);
 });

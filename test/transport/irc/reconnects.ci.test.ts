@@ -5,7 +5,7 @@
  * messages.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
@@ -233,6 +233,6 @@ function run(seed: number): void {
   expect(reader.read).toBe(sent);
 }
 
-test('a client with random disconnects reads every message in order, and no confirmed one twice', () => {
-  assertCovering(fc.property(fc.noBias(fc.nat()), run), randomRuns(600), situations.reached);
+test('a client with random disconnects reads every message in order, and no confirmed one twice', async () => {
+  await assertCovering(fc.property(fc.noBias(fc.nat()), run), randomRuns(600), situations.reached);
 });

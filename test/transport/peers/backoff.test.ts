@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { backoffMs } from '../../../src/transport/peers/peer-links.ts';
 
-it('backoffMs is always between 50 ms and 1 s', () => {
-  fc.assert(
+it('backoffMs is always between 50 ms and 1 s', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1e9 }),
       fc.double({ min: 0, max: 0.999_999, noNaN: true }),

@@ -21,8 +21,8 @@ function chunksOf(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
 const toArrays = (frames: readonly Uint8Array[]): number[][] => frames.map((frame) => [...frame]);
 
 describe('FrameParser', () => {
-  it('returns the same frames however the stream is split', () => {
-    fc.assert(
+  it('returns the same frames however the stream is split', async () => {
+    await fc.assert(
       fc.property(frameUpTo(64), fc.array(frameUpTo(300)), fc.array(fc.nat()), (first, others, cuts) => {
         const frames = [first, ...others];
         const parser = new FrameParser(limits);
@@ -44,8 +44,8 @@ describe('FrameParser', () => {
     });
   });
 
-  it('never throws on random bytes, and never returns an oversized frame', () => {
-    fc.assert(
+  it('never throws on random bytes, and never returns an oversized frame', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 })), (chunks) => {
         const parser = new FrameParser(limits);
         for (const chunk of chunks) {
@@ -79,14 +79,14 @@ describe('FrameParser', () => {
 });
 
 describe('wirePieces', () => {
-  it('yields the same bytes as encodeFrames, with the length that wireBytes gives', () => {
+  it('yields the same bytes as encodeFrames, with the length that wireBytes gives', async () => {
     const frames = fc.array(
       fc.oneof(
         frameUpTo(100),
         fc.nat(40_000).map((more) => new Uint8Array(1 + more).fill(7)),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(frames, (frames) => {
         const pieces = Buffer.concat(wirePieces(frames));
         expect(pieces.equals(encodeFrames(frames))).toBe(true);

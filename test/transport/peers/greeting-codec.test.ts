@@ -65,8 +65,8 @@ describe('encodeOpening and decodeOpening', () => {
     expect(decodeOpening(frame)).toBeNull();
   });
 
-  it('returns null for random bytes, without throwing', () => {
-    fc.assert(
+  it('returns null for random bytes, without throwing', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (frame) => {
         expect(decodeOpening(frame)).toBeNull();
       }),

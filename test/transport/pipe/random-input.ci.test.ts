@@ -2,7 +2,7 @@
  * Fuzz tests of the chat's line protocol, whose fields are separated by `|`. The digits 0 to 6 are commands.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 import { Situations } from '../../support/generated-runs.ts';
@@ -36,10 +36,10 @@ const line = fc.oneof(
 );
 
 describe('pipe protocol with random input', () => {
-  it('sends one final line per tagged request, in order, without control characters', () => {
+  it('sends one final line per tagged request, in order, without control characters', async () => {
     // These are the commands, each of which must succeed at some time.
     const situations = new Situations<string>('0', '1', '2', '3', '4', '5');
-    assertCovering(
+    await assertCovering(
       fc.property(fc.array(line, { maxLength: 30 }), fc.integer({ min: 1, max: 64 }), (lines, chunkSize) => {
         const chat = new PipeHarness({ unframedAfterMs: 0 });
         const person = chat.connect();
@@ -66,8 +66,8 @@ describe('pipe protocol with random input', () => {
     );
   });
 
-  it('keeps serving after arbitrary bytes', () => {
-    fc.assert(
+  it('keeps serving after arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 10 }), (chunks) => {
         const chat = new PipeHarness({ maxLineBytes: 100 });
         const person = chat.connect();

@@ -3,7 +3,7 @@
  * test compares it with a plain array (`waiting`) and a count of the started requests in it.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
 import { oneLine } from '../../../src/chat/protocol/replies.ts';
@@ -26,9 +26,9 @@ const request = (): PendingRequest =>
   new PendingRequest(connection, { tag: null, command: 'bye', request: { kind: 'bye' } }, 0);
 
 describe('RequestQueue', () => {
-  it('starts and removes requests in arrival order, for any number of them (property)', () => {
+  it('starts and removes requests in arrival order, for any number of them (property)', async () => {
     const situations = new Situations('a refill after more than 128 were waiting');
-    assertCovering(
+    await assertCovering(
       fc.property(fc.array(fc.nat(200), { maxLength: 60 }), (steps) => {
         const queue = new RequestQueue();
         const waiting: PendingRequest[] = [];

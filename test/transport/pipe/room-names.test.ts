@@ -3,7 +3,7 @@
  * ASCII address, and may have a display name: `create|#Büro|name=#x` creates #x, which is shown as Büro.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomRuns } from '../../support/test-depth.ts';
 import { Team } from './team.ts';
@@ -27,9 +27,9 @@ function teamWithTwins(options: string): Team {
 }
 
 describe('a typed room name', () => {
-  it('is found in any case and Unicode form, by commands and by queries', () => {
+  it('is found in any case and Unicode form, by commands and by queries', async () => {
     const letter = fc.constantFrom(...Array.from('aIÉéßñЖжΣあ한'));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.string({ unit: letter, minLength: 1, maxLength: 8 }),
         fc.constantFrom('NFC', 'NFD', 'NFKD'),

@@ -3,7 +3,7 @@
  * returns that purpose once, when the outcome is known.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
 import { readId, submissionId, type OrderedLog, type SubmissionId } from '../../../src/base/ordered-log.ts';
@@ -35,7 +35,7 @@ class FakeLog implements OrderedLog {
 }
 
 describe('Submissions', () => {
-  it('settles each open submission exactly once, in any order (property)', () => {
+  it('settles each open submission exactly once, in any order (property)', async () => {
     const situations = new Situations(
       'a withdrawal behind an open submission',
       'a submission that is settled out of order',
@@ -84,7 +84,7 @@ describe('Submissions', () => {
       close('settle', 0, open.length);
       expect(submissions.size).toBe(0);
     });
-    assertCovering(property, 100, situations.reached);
+    await assertCovering(property, 100, situations.reached);
   });
 
   it('settles neither a withdrawn submission nor an unknown ID', () => {

@@ -5,7 +5,7 @@
  * A `Team`'s devices connect to n2.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readPerson } from '../../../src/client/people.ts';
 import { ACCOUNTS_PER_CHECK } from '../../../src/transport/pipe/visible-pauses.ts';
@@ -131,9 +131,9 @@ describe('twin chats that differ only in the end, the hours or the time zone of 
   it.each([
     ['paused', pausing, true],
     ['not paused', notPausing, false],
-  ] as const)('look the same to another user while both are %s', (_, setting, isPaused) => {
+  ] as const)('look the same to another user while both are %s', async (_, setting, isPaused) => {
     const twin = fc.tuple(setting, setting);
-    fc.assert(
+    await fc.assert(
       fc.property(twin, twin, (one, other) => {
         const seen = observe(one);
         expect(seen).toEqual(observe(other));

@@ -3,7 +3,7 @@
  * The requests pass through the real routes into a real state machine, and the page's parser reads the post.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Markup } from '../../../src/chat/text/inline-markup.ts';
 import { markup } from '../../../src/chat/text/markup.ts';
@@ -118,7 +118,7 @@ const storedRows = (): readonly string[] =>
 it('stores every displayed string, link and table, or shows where the post was shortened', async () => {
   const reached = Object.fromEntries(Object.keys({ ...ROUTES, ...SIZES }).map((name) => [name, false]));
   const sizes = fc.oneof(fc.constant('usual'), fc.constantFrom(...Object.keys(SIZES)));
-  const numbers = fc.infiniteStream(fc.noBias(fc.nat()));
+  const numbers = fc.iterator(fc.noBias(fc.nat()), { minLength: Infinity });
 
   async function check(route: string, size: string, random: Iterator<number>): Promise<void> {
     await restart();
@@ -151,7 +151,7 @@ it('stores every displayed string, link and table, or shows where the post was s
     for (const [type, isUsed] of body.types) reached[type] ||= isUsed;
   }
 
-  const property = fc.asyncProperty(fc.constantFrom(...Object.keys(ROUTES)), sizes, numbers, check);
+  const property = fc.property(fc.constantFrom(...Object.keys(ROUTES)), sizes, numbers, check);
   await assertCoveringAsync(property, randomRuns(300), () => reached);
 });
 

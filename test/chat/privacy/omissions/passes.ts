@@ -3,6 +3,7 @@
 import process from 'node:process';
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
+import { draw } from '../../../support/draw.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import { SEED } from '../../../support/seed.ts';
 import { IS_DEEP } from '../../../support/test-depth.ts';
@@ -25,7 +26,7 @@ export const EMPTY = { rules: NEXT, hasPredecessor: false, moves: [], sweep: nul
  */
 export function movesInParts(all: readonly string[], pass: number): readonly (readonly string[])[] {
   const shuffled = fc.shuffledSubarray([...all], { minLength: all.length });
-  const [moves = []] = fc.sample(shuffled, { seed: SEED + pass, numRuns: 1 });
+  const [moves = []] = draw(shuffled, { seed: SEED + pass, numRuns: 1 });
   return Array.from({ length: PARTS }, (_, part) => moves.filter((_, at) => at % PARTS === part));
 }
 
@@ -44,10 +45,10 @@ export async function expectTwinsToAgree(
   const missing = (): readonly string[] => required.filter((it) => !reached.has(it));
   for (let pass = 0; pass < PASSES || (missing().length > 0 && pass < PASSES + MAX_EXTRA_PASSES); pass += 1)
     for (const [at, scenario] of scenariosOf(pass).entries())
-      await fc.assert(fc.asyncProperty(plans(scenario), twinsAgree), {
+      await fc.assert(fc.property(plans(scenario), twinsAgree), {
         seed: SEED * 1_000_000 + pass * 100 + at,
         numRuns: 1,
-        includeErrorInReport: true,
+        plugins: [fc.defaultReporter({ includeErrorInReport: true })],
         // `npm run mutants` needs only the verdict.
         endOnFailure: process.env['TEST_SHRINKING'] === 'off',
       });

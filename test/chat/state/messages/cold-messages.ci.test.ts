@@ -103,9 +103,9 @@ describe('messages in the history file', () => {
     });
   }
 
-  it('give the same results, hashes, views and snapshots as messages in memory', () => {
+  it('give the same results, hashes, views and snapshots as messages in memory', async () => {
     let reads = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const random = seededRandom(seed);
         const history = new SmallHistory({ slabBytes: random.below(2) === 0 ? 300 : 1_500 });

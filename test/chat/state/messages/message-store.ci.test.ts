@@ -40,8 +40,8 @@ const append = (store: MessageStore, { from, wallTimeMs, text }: Message) =>
 const sorted = (messages: Iterable<Message>): Message[] => [...messages].sort((a, b) => a.id - b.id);
 
 describe('MessageStore', () => {
-  it('behaves like a Map, never changes a frozen version, and returns the fact on removal', () => {
-    fc.assert(
+  it('behaves like a Map, never changes a frozen version, and returns the fact on removal', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { size: 'max', maxLength: 400 }), (steps) => {
         const store = new MessageStore();
         const model = new Map<number, Message>();
@@ -260,9 +260,9 @@ describe('MessageStore', () => {
     expect([store.length, store.live]).toEqual([1_000, 0]);
   });
 
-  it('skips long gaps in the IDs without missing a stored message', () => {
+  it('skips long gaps in the IDs without missing a stored message', async () => {
     const lengths = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 2, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, (gaps) => {
         const store = new MessageStore();
         // Each message is followed by a gap of whole index pages.

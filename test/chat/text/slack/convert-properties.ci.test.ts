@@ -3,7 +3,7 @@
  * parsers then read the converted text. They must find all text and code, and exactly the real mentions.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withoutYielding } from '../../../../src/base/work.ts';
 import { mentions } from '../../../../src/chat/text/mentions.ts';
@@ -143,8 +143,8 @@ function expectMentions(text: string, parts: readonly Part<unknown>[]): void {
 }
 
 describe('convertSlackMessages keeps all text and code, and only the real mentions', () => {
-  it('of rich text', () => {
-    fc.assert(
+  it('of rich text', async () => {
+    await fc.assert(
       fc.property(fc.array(element), fc.boolean(), (parts, isQuote) => {
         const type = isQuote ? 'rich_text_quote' : 'rich_text_section';
         const blocks = [{ type: 'rich_text', elements: [{ type, elements: parts.map(({ sent }) => sent) }] }];
@@ -154,8 +154,8 @@ describe('convertSlackMessages keeps all text and code, and only the real mentio
     );
   });
 
-  it('of the text in an export', () => {
-    fc.assert(
+  it('of the text in an export', async () => {
+    await fc.assert(
       fc.property(fc.array(mrkdwnPart), (parts) => {
         expectSame(convert({ text: parts.map(({ sent }) => sent).join('') }, 'slack-export'), parts);
       }),
@@ -163,8 +163,8 @@ describe('convertSlackMessages keeps all text and code, and only the real mentio
     );
   });
 
-  it('of a post with mrkdwn and link_names off', () => {
-    fc.assert(
+  it('of a post with mrkdwn and link_names off', async () => {
+    await fc.assert(
       fc.property(fc.array(anyText.map(typed)), (parts) => {
         const text = `${parts.map(({ sent }) => sent).join('')} <@U1>`;
         const message = { text, mrkdwn: false, link_names: false };
@@ -174,7 +174,7 @@ describe('convertSlackMessages keeps all text and code, and only the real mentio
     );
   });
 
-  it('of a post without flags, in which a typed name counts in each place but code', () => {
+  it('of a post without flags, in which a typed name counts in each place but code', async () => {
     const places = fc.constantFrom<(text: string) => object>(
       (text) => ({ text }),
       (text) => ({ attachments: [{ color: 'good', fields: [{ title: 'field', value: text }] }] }),
@@ -195,7 +195,7 @@ describe('convertSlackMessages keeps all text and code, and only the real mentio
     const words = textOf(WORDS, LINE_STARTS, ['*', '**', '_', '~', ' `@bob` ', ' ```\n@bob\n``` ']);
     const manyMarks = fc.oneof({ weight: 20, arbitrary: fc.constant('') }, fc.constant('* '.repeat(2_500)));
 
-    fc.assert(
+    await fc.assert(
       fc.property(places, manyMarks, words, ann, words, (place, marks, before, name, after) => {
         const parts = splitText(
           convert(place(`${marks}${escaped(before)} ${name} ${escaped(after)}`), 'webhook'),
@@ -208,13 +208,13 @@ describe('convertSlackMessages keeps all text and code, and only the real mentio
     );
   });
 
-  it('of a post with link_names off, whatever its markup', () => {
+  it('of a post with link_names off, whatever its markup', async () => {
     const texts = fc.array(
       fc.oneof(anyText, fc.constantFrom(...REFERENCES.slice(1).map(({ sent }) => sent))),
     );
     const letters = (text: string): string => text.replaceAll(/[^é日😀]/gu, '');
 
-    fc.assert(
+    await fc.assert(
       fc.property(texts, texts, (first, second) => {
         const [text, value] = [first.join(''), second.join('')];
         const message = { text, attachments: [{ fields: [{ title: 'field', value }] }], link_names: 0 };

@@ -1,6 +1,6 @@
 /* A follower gets appends, heartbeats and snapshots from n2, the leader of term 3. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeId } from '../../../../src/base/ordered-log.ts';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';

@@ -3,7 +3,7 @@
  * acknowledge entries, and respond to heartbeats.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readId } from '../../../../src/base/ordered-log.ts';
 import type { NodeId } from '../../../../src/raft/core/ids.ts';
 import type { Message } from '../../../../src/raft/core/messages.ts';

@@ -16,7 +16,7 @@
  * two entries. After each step, its membership must equal that of a new core with the same snapshot and log.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomRuns } from '../../../support/test-depth.ts';
 import { allFollowerCases, allMembershipCases, anyFollowerCase, runFollowerCase } from './follower.ts';
@@ -37,8 +37,8 @@ describe("a follower acknowledges and commits only the leader's entries, and ack
     expect(runAll(allFollowerCases(2), runFollowerCase)).toBe(87_488);
   });
 
-  it('in sampled cases of up to ten steps, with a leader of up to six entries', () => {
-    fc.assert(fc.property(anyFollowerCase, runFollowerCase), SAMPLES);
+  it('in sampled cases of up to ten steps, with a leader of up to six entries', async () => {
+    await fc.assert(fc.property(anyFollowerCase, runFollowerCase), SAMPLES);
   });
 });
 
@@ -57,8 +57,8 @@ describe('a voter gives one vote a term, to a log that is up to date, and stores
     expect(runAll(allPairsOfRequests(1), runVoterCase)).toBe(26_624);
   });
 
-  it('in sampled cases of up to ten steps, on logs of up to six entries', () => {
-    fc.assert(fc.property(anyVoterCase, runVoterCase), SAMPLES);
+  it('in sampled cases of up to ten steps, on logs of up to six entries', async () => {
+    await fc.assert(fc.property(anyVoterCase, runVoterCase), SAMPLES);
   });
 });
 
@@ -71,7 +71,7 @@ describe('a leader commits, and confirms a read, exactly when a majority of the 
     expect(runAll(allLeaderCases(3, heartbeatResponses), runLeaderCase)).toBe(7_680);
   });
 
-  it('in sampled cases of up to twelve steps, with up to five nodes and six earlier entries', () => {
-    fc.assert(fc.property(anyLeaderCase, runLeaderCase), SAMPLES);
+  it('in sampled cases of up to twelve steps, with up to five nodes and six earlier entries', async () => {
+    await fc.assert(fc.property(anyLeaderCase, runLeaderCase), SAMPLES);
   });
 });

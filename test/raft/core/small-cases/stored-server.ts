@@ -3,7 +3,7 @@
  * log is written as the terms of its entries, such as `[1, 1, 3]`.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Input } from '../../../../src/raft/core/input.ts';
 import { aligned, diskOf, withSnapshot, withWrite, type Disk } from '../support/disk.ts';

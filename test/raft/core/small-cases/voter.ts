@@ -1,6 +1,6 @@
 /* A voter in term 3 gets requests for votes and pre-votes from n2 and n3. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { NodeId } from '../../../../src/raft/core/ids.ts';
 import { logOf } from '../support/entries.ts';
 import { effectsOf, n2, n3, preVote, requestVote, sent } from '../support/server.ts';

@@ -3,7 +3,7 @@
  * their replies alone decide what the next reply must be.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/base/units.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -64,7 +64,7 @@ function check(dice: Dice): void {
   }
 }
 
-it('a second factor accepts each code of its window once, and delays codes after wrong ones', () => {
+it('a second factor accepts each code of its window once, and delays codes after wrong ones', async () => {
   const property = fc.property(fc.noBias(fc.nat()), (seed) => check(new Dice(seed)));
-  assertCovering(property, randomRuns(120), situations.reached);
+  await assertCovering(property, randomRuns(120), situations.reached);
 });

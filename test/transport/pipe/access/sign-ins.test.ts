@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { browserLabel, toLabel } from '../../../../src/transport/pipe/client-labels.ts';
@@ -159,13 +159,13 @@ describe('an account at its limit of clients', () => {
   const LIMIT = 4;
   const STEPS = ['sign in', 'sign out', 'move', 'close', 'run a program'] as const;
 
-  it('signs nobody out while its logins are within the limit', () => {
+  it('signs nobody out while its logins are within the limit', async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('sign in', ...STEPS), fc.nat()), {
       minLength: 30,
       maxLength: 60,
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (drawn) => {
         chat = new GuardedChat();
         // The phone is the oldest client, and asleep. The account's one login that is no device exists too.
@@ -226,8 +226,8 @@ describe('a label', () => {
     expect(browserLabel(userAgent)).toBe(label);
   });
 
-  it('is short and plain, whatever a client sends', () => {
-    fc.assert(
+  it('is short and plain, whatever a client sends', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 500, size: 'max' }), (text) => {
         for (const label of [toLabel(text), browserLabel(text), browserLabel(`${text}/1 (Linux)`)])
           expect(label).toMatch(/^[\w ()./+-]{0,40}$/);

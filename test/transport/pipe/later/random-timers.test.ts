@@ -3,7 +3,7 @@
  * former leaders. The requests alone decide which messages must come, and when. Clocks never go back here.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { WEEKDAYS, builtInText } from '../../../../src/chat/text/later.ts';
@@ -130,7 +130,7 @@ function check(dice: Dice): void {
   }
 }
 
-it('each occurrence of a timer is sent once, never early, and never after a cancellation', () => {
+it('each occurrence of a timer is sent once, never early, and never after a cancellation', async () => {
   const property = fc.property(fc.noBias(fc.nat()), (seed) => check(new Dice(seed)));
-  assertCovering(property, randomRuns(120), situations.reached);
+  await assertCovering(property, randomRuns(120), situations.reached);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/base/units.ts';
 import { withoutYielding } from '../../../../src/base/work.ts';
@@ -97,9 +97,9 @@ describe('a reminder', () => {
     expect(new LaterChat().ann.ask(line)).toBe(reason);
   });
 
-  it('can be parsed from its message, whatever its note is', () => {
+  it('can be parsed from its message, whatever its note is', async () => {
     const notes = fc.oneof(fc.string({ unit: 'binary' }), fc.constant(' about message 7:\nx'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(3), notes, (message, note) => {
         const reminder = { kind: 'reminder', message, note } as const;
         expect(builtInMessageIn(builtInText(reminder))).toEqual(reminder);

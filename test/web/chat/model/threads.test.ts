@@ -3,7 +3,7 @@
  * thread up to date with the conversation's lines.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import type { Page } from '../../../../src/web/chat/model/history.ts';
@@ -71,14 +71,14 @@ it("currentThreadLines drops a purged message's empty line, and keeps a text tha
   expect(lines.map(({ id }) => id)).toEqual([3, 11, 13]);
 });
 
-it('every comment can be reached from the room, whichever messages are missing', () => {
+it('every comment can be reached from the room, whichever messages are missing', async () => {
   // Each step describes one line, with IDs from 1. It replies to `parent` if that is an earlier line.
   const step = fc.record({
     parent: fc.nat(12),
     isComment: fc.boolean(),
     state: fc.constantFrom('text', 'text', 'deleted', 'missing'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const lines = steps.flatMap(({ parent, isComment, state }, at) => {
         const about = parent <= at ? parent : 0;

@@ -4,7 +4,7 @@
  * user's choices for the ambiguous names so far.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mentions } from '../../../../src/chat/text/mentions.ts';
 import { readPerson } from '../../../../src/client/people.ts';
@@ -83,7 +83,7 @@ describe('resolveMentions', () => {
     expect(resolveMentions(typed, people, ['anna1', 'ben.okafor']).text).toBe('@anna1 and @ben.okafor');
   });
 
-  it('mentions exactly the people whose names are typed as the page shows them, and keeps the rest', () => {
+  it('mentions exactly the people whose names are typed as the page shows them, and keeps the rest', async () => {
     const accounts = [...people.keys()];
     // The texts that can follow a mention.
     const between = fc.constantFrom(
@@ -99,7 +99,7 @@ describe('resolveMentions', () => {
       '. ',
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom(...accounts), between), { maxLength: 6 }), (parts) => {
         // The text with each account's mention, in one form of its name.
         const write = (nameOf: (account: string) => string): string =>
@@ -119,13 +119,13 @@ describe('resolveMentions', () => {
     );
   });
 
-  it('changes no text in which no display name and no alias follows an @', () => {
+  it('changes no text in which no display name and no alias follows an @', async () => {
     const pieces = fc.oneof(
       fc.constantFrom('@', '@ben', '@tom', '@devs', '/', ' ', '`', ':+1:', '\u200b', '\u0001', '\u00a0', '.'),
       fc.constantFrom('á', 'ж', 'さん', 'ש', '🎉', '\n'),
       fc.string({ unit: 'binary-ascii', maxLength: 1 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pieces), (typed) => {
         const accounts = new Map([...people].filter(([name]) => name === 'ben' || name === 'tom'));
         const text = typed.join('');

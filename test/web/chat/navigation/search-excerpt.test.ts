@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { foldForSearch, foldWithOffsets } from '../../../../src/chat/text/search-terms.ts';
 import { excerptOf } from '../../../../src/web/chat/navigation/search-excerpt.ts';
@@ -33,12 +33,12 @@ const marked = (shown: string, query: string, source = shown): string =>
     .map(({ text, isHit }) => (isHit ? `[${text}]` : text))
     .join('');
 
-it('folding letter by letter gives the text that a node searches', () => {
-  fc.assert(fc.property(anyText, (text) => foldWithOffsets(text).folded === foldForSearch(text)));
+it('folding letter by letter gives the text that a node searches', async () => {
+  await fc.assert(fc.property(anyText, (text) => foldWithOffsets(text).folded === foldForSearch(text)));
 });
 
-it('a result shows its hit near the start, and marks exactly that, whatever letters surround it', () => {
-  fc.assert(
+it('a result shows its hit near the start, and marks exactly that, whatever letters surround it', async () => {
+  await fc.assert(
     fc.property(anyText, anyText, (before, after) => {
       const [start = '', end] = marked(`${before}Grüße!${after}`, 'grusse').split('[Grüße]');
       expect(end).toBe(`!${after}`);

@@ -186,10 +186,11 @@ class PlanArbitrary extends fc.Arbitrary<Plan> {
     return false;
   }
 
-  shrink(plan: Plan, progress: unknown): fc.Stream<fc.Value<Plan>> {
+  shrink(plan: Plan, progress: unknown): IteratorObject<fc.Value<Plan>> {
     const { length } = plan.steps;
-    return fc.stream(
-      smallerPlans(plan, (progress as Progress | undefined) ?? { size: Math.ceil(length / 2), end: length }),
+    return smallerPlans(
+      plan,
+      (progress as Progress | undefined) ?? { size: Math.ceil(length / 2), end: length },
     );
   }
 }

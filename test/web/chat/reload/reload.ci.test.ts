@@ -121,7 +121,7 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
 
 it('an open page shows what a newly loaded one shows, after any commands, delays and disconnections', async () => {
   const reached = new Set<string>();
-  const property = fc.asyncProperty(plans, (plan) => play(plan, reached));
+  const property = fc.property(plans, (plan) => play(plan, reached));
   // `npm run mutants` needs only the verdict.
   const endOnFailure = process.env['TEST_SHRINKING'] === 'off';
 
@@ -130,11 +130,11 @@ it('an open page shows what a newly loaded one shows, after any commands, delays
   const needsMore = (seed: number): boolean =>
     seed <= lastSeed + MAX_FURTHER_RUNS && missing(reached).length > 0;
   for (let seed = SEED; seed <= lastSeed || needsMore(seed); seed += 1) {
-    const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure });
-    if (failed) {
-      if (errorInstance instanceof Error) errorInstance.message += `\n\nTo repeat it: TEST_SEED=${seed}`;
-      throw errorInstance;
-    }
+    await fc.assert(property, { seed, numRuns: 1, endOnFailure }).catch((report: Error) => {
+      const error = report.cause ?? report;
+      if (error instanceof Error) error.message += `\n\nTo repeat it: TEST_SEED=${seed}`;
+      throw error;
+    });
   }
 
   expect(missing(reached), 'situations that no run has reached').toEqual([]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shortcutKey } from '../../../../src/web/chat/ui/shortcut-key.ts';
 
@@ -20,9 +20,9 @@ describe('shortcutKey', () => {
     expect(shortcutKey({ ...CTRL, ...press })).toBe(expected);
   });
 
-  it('uses the place of a key in every layout without Latin letters', () => {
+  it('uses the place of a key in every layout without Latin letters', async () => {
     const keys = fc.integer({ min: 0x100, max: 0xd7ff }).map((code) => String.fromCodePoint(code));
-    fc.assert(
+    await fc.assert(
       fc.property(keys, fc.stringMatching(/^[a-z]$/), (key, letter) => {
         expect(shortcutKey({ ...CTRL, key, code: `Key${letter.toUpperCase()}` })).toBe(letter);
       }),
