@@ -272,7 +272,8 @@ export function acceptPsk(
 /**
  * Runs the client side of the PSK handshake on a connected socket. It authenticates both ends.
  * @returns the TLS socket, usable after `secureConnect`. If the other end lacks the key, it emits `error` and
- *   `close` instead.
+ *   `close` instead. An HTTP request must take it in the turn of `secureConnect`: the server's last handshake
+ *   message arrives next, and Node's HTTP client refuses a socket with unread bytes.
  */
 export function connectPsk(socket: Socket, { identity, key }: SharedKey): TLSSocket {
   const secured = connect({

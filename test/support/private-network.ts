@@ -92,10 +92,16 @@ export class Host {
       { host, port }: ClientRequestArgs,
       done: (error: unknown, socket?: Duplex) => void,
     ): void => {
-      this.#open<Socket>({ kind: 'connect', host, port }).then(
-        (socket) => done(null, tls === undefined ? socket : connectTls({ ...tls, socket })),
-        done,
-      );
+      this.#open<Socket>({ kind: 'connect', host, port })
+        .then(async (socket) => {
+          if (tls === undefined) return socket;
+
+          // Node's HTTP client refuses a socket with unread bytes, such as the server's half of the handshake.
+          const secured = connectTls({ ...tls, socket });
+          await once(secured, 'secureConnect');
+          return secured;
+        })
+        .then((socket) => done(null, socket), done);
     };
     return Object.assign(new Agent({ keepAlive }), { createConnection });
   }

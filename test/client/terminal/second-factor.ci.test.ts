@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NodeConnection } from '../../../src/client/create-client.ts';
 import { createClient } from '../../../src/client/index.ts';
@@ -97,7 +98,7 @@ describe('programs and a second factor', () => {
     const errors = new PassThrough();
     const streams = { input: Readable.from('/login bot sesame\n'), output: new PassThrough(), errors };
     expect(await pipedChat({ nodes: parseNodeList([chat.address]) }, streams)).toBe(false);
-    expect(String(errors.read())).toContain('log in with an app password');
+    expect(await text(errors.end())).toContain('log in with an app password');
   });
 
   it('store no unanswered sign-in line in a state file', async () => {
