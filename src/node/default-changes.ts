@@ -221,7 +221,7 @@ function lastChanges(chat: Chat): ReadonlyMap<string, { by: string; value: strin
     if (what === 'registration') changes.set(what, { by, value: subject });
     if (what !== 'limits') continue;
 
-    for (const [, name = '', value = ''] of note.matchAll(/(\w+)=(\S+)/g)) changes.set(name, { by, value });
+    for (const [, name = '', value = ''] of note.matchAll(/\b(\w+)=(\S+)/g)) changes.set(name, { by, value });
   }
   return changes;
 }
