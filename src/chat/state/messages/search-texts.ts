@@ -33,6 +33,12 @@ const AUTHOR = 32;
 const MAY_BE_PART = 36;
 const ROW_BYTES = 37;
 
+/**
+ * The texts whose keys are computed together. All texts of a slab would make objects so large that only a full
+ * garbage collection frees them.
+ */
+const ROWS_PER_BATCH = 400;
+
 const MARKS = [HAS_FILE, HAS_LINK];
 /** Stands for any text, with or without a mark. */
 const NO_MARK = '';
@@ -55,20 +61,19 @@ export const mayBePart = (kind: LineKind, searchable: string): boolean =>
 /** Builds the search texts from the records of a slab. They have a buffer of their own. */
 export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
   const rows = [...rowsOf(slab)];
-  const texts = rows.map(({ text }) => text).join('');
+  const textBytes = rows.reduce((sum, { text }) => sum + Buffer.byteLength(text), 0);
   const filterEnd = filterBytes(slab.length);
   const textsAt = TABLE_AT + ROW_BYTES * rows.length;
-  const all = Buffer.alloc(filterEnd + textsAt + Buffer.byteLength(texts));
+  const all = Buffer.alloc(filterEnd + textsAt + textBytes);
 
   const bytes = all.subarray(filterEnd);
   bytes.writeUInt32LE(rows.length);
-  bytes.write(texts, textsAt);
 
   const labels = new Set<string>();
   let [row, end] = [TABLE_AT, 0];
   for (const { line, offset, text, mayHaveOthers } of rows) {
     const author = line.from.toLowerCase();
-    end += Buffer.byteLength(text);
+    end += bytes.write(text, textsAt + end);
     bytes.writeDoubleLE(line.id, row + ID);
     bytes.writeDoubleLE(line.wallTimeMs, row + TIME);
     bytes.writeUInt32LE(end, row + END);
@@ -85,7 +90,10 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
 
   const filter = all.subarray(0, filterEnd);
   const add = (key: number): void => addKey(filter, key);
-  visitKeysOfText(texts, add);
+  for (let from = 0; from < rows.length; from += ROWS_PER_BATCH) {
+    const batch = rows.slice(from, from + ROWS_PER_BATCH).map(({ text }) => text);
+    visitKeysOfText(batch.join(''), add);
+  }
   for (const label of labels) visitKeysOfLabel(label, add);
   return all;
 }
