@@ -289,14 +289,16 @@ describe('the target of typed words (needs Chromium)', () => {
     await expect.poll(() => history(room)).toContain('mine fixed');
   });
 
-  it('a draft survives a sign-out by an operator, and later words reach no field', async () => {
+  it('a sign-out by an operator deletes the draft, and later words reach no field', async () => {
     await type('one');
     await conclave(cluster, 'users', 'logout', ann.name);
     await page.locator('.sign-in').waitFor();
     await type(' two\n');
     expect(await page.getByLabel('Password').inputValue()).toBe('');
     await ann.signIn();
-    await expect.poll(() => page.locator('.composer textarea').inputValue()).toBe('one');
+    await open(room);
+    await type('three');
+    expect(await focusedText()).toBe('three');
   });
 
   it('a late /join does not take the user out of a thread', async () => {
