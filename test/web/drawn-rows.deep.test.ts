@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Accounts } from './lived-in/accounts.ts';
-import { DEVICES, type Device } from './lived-in/visit.ts';
+import { DEVICES, isInView, type Device } from './lived-in/visit.ts';
 import { Person } from './person.ts';
 
 /** So few that the first unread message is near the top of the list, where scroll anchoring fails. */
@@ -128,6 +128,27 @@ describe('the drawn rows of a room (needs Chromium)', () => {
       expect(upward).toEqual({ seen: ids, errors: [] });
     },
   );
+
+  it('keep their place in old history when a thread makes the room narrower', async () => {
+    const { page, ids } = await openRoom('laptop', 'uneven', FEW_READ);
+    const longPost = `3|#room${roomCount}|${TEXTS.uneven(5)}`;
+    await accounts.askAll('writer', [`comment|${ids[6]}|a reply`, ...Array<string>(400).fill(longPost)]);
+    await accounts.ask(
+      `reader${roomCount}`,
+      `read|#room${roomCount}|${await accounts.post('writer', `#room${roomCount}`, 'last')}`,
+    );
+
+    await page.evaluate((id) => void (location.hash = `/${id}`), ids[6]);
+    await page.reload();
+    const summary = page.locator(`.message[data-id="${ids[6]}"] .reply-count`);
+    await summary.click();
+    await page.locator('.thread').getByText('a reply').waitFor();
+
+    await page.evaluate(async () => {
+      for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
+    });
+    expect((await summary.isVisible()) && (await isInView(summary))).toBe(true);
+  });
 
   it('are all there for the keyboard, so that End reaches the newest message', async () => {
     const { page, ids } = await openRoom('laptop', 'short', FEW_READ);

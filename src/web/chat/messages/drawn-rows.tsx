@@ -12,7 +12,7 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } fr
 import type { Page } from '../model/history.ts';
 import { shortcutKey } from '../ui/shortcut-key.ts';
 import { useNearness, type Watch } from './nearness.ts';
-import { isOnScreen, rowsIn } from './row-events.ts';
+import { anchorIn, restore } from './row-anchor.ts';
 import { countRowsAbove } from './visible-rows.ts';
 
 const ROWS_PER_SPACER = 4;
@@ -90,6 +90,8 @@ export function useDrawnRows(
 
   // The anchor is measured during the render, before the rows replace their spacers. A jump needs none.
   const anchor = useMemo(() => (targetId === null ? anchorIn(scroller.current) : null), [drawCount]);
+
+  // Chromium does not correct the position if the old one lies beyond the top of a list that has shrunk.
   useLayoutEffect(() => {
     if (anchor !== null) restore(anchor);
   }, [anchor]);
@@ -111,33 +113,6 @@ function openingIds(pages: readonly Page[], firstUnread: number): readonly numbe
   const ids = pages.flatMap(({ lines }) => lines.flatMap(({ id, isComment }) => (isComment ? [] : id)));
   const unread = firstUnread === 0 ? [] : [firstUnread, ...ids.filter((id) => id > firstUnread)];
   return [...unread.slice(0, OPENING_LINES), ...ids.slice(-OPENING_LINES)];
-}
-
-/** The first message on the screen, and where it is. */
-interface Anchor {
-  readonly scroller: HTMLElement;
-  readonly row: Element;
-  readonly top: number;
-}
-
-/** Null at the end of the list, where the view stays by itself. */
-function anchorIn(scroller: HTMLElement | null): Anchor | null {
-  if (scroller === null || scroller.scrollTop >= 0) return null;
-
-  const rows = rowsIn(scroller);
-  const row = rows[countRowsAbove(rows, 'bottom', scroller.getBoundingClientRect().top)];
-  return row !== undefined && isOnScreen(row)
-    ? { scroller, row, top: row.getBoundingClientRect().top }
-    : null;
-}
-
-/**
- * Scrolls the anchor back to its place, unless the browser has done so. Chromium does not if the rows are so
- * much lower than their spacers that the old position lies beyond the top of the list.
- */
-function restore({ scroller, row, top }: Anchor): void {
-  const shiftPx = row.isConnected ? row.getBoundingClientRect().top - top : 0;
-  if (Math.abs(shiftPx) > 1) scroller.scrollTop += shiftPx;
 }
 
 function spacersOnScreen(scroller: HTMLElement): readonly HTMLElement[] {

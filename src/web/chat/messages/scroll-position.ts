@@ -18,6 +18,7 @@ import { NOTHING_VISIBLE, hasUnreadBefore, lastReadId, type VisibleRange } from 
 import { isIdle } from '../session/attention.ts';
 import { hasSpacerBelow } from './drawn-rows.tsx';
 import type { ReadPosition } from './read-position.ts';
+import { useAnchorAcrossWidths } from './row-anchor.ts';
 import { startArrowKeysAt } from './row-events.ts';
 import { useVisibleRows, type VisibleRows } from './visible-rows.ts';
 
@@ -76,6 +77,7 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
   const { pages } = conversation.excerpt ?? conversation;
   const isExcerpt = conversation.excerpt !== null;
   useScrollAnchor(scroller, isExcerpt, pages);
+  useAnchorAcrossWidths(scroller, isExcerpt);
 
   const [isAtEnd, setIsAtEnd] = useState(route.line === null);
   const updateIsAtEnd = (): void => setIsAtEnd(distanceFromEnd(scroller) < AT_END_PX);
