@@ -70,7 +70,6 @@ export class Walk {
       irc: true,
       limits: { whenFull: 'delete-oldest' },
       secret,
-      openAccounts: 'everywhere',
       timings,
       tuned: true,
     });

@@ -225,6 +225,7 @@ class Builder {
     const values = [
       { name: 'invitationsPerUser', value: '100' },
       { name: 'movedFrom', value: '"n1"' },
+      { name: 'openAccounts', value: '"everywhere"' },
     ];
     this.#asNode({ kind: 'operate', operator: 'root', command: { kind: 'settings', values } });
     for (let at = 0; at < 200; at += 1)
