@@ -103,6 +103,17 @@ describe('signing out (needs Chromium)', () => {
     await expect.poll(() => drafts(own)).toEqual([]);
   });
 
+  it('keeps a draft when an operator resets the password', async () => {
+    const person = await createUser('noa');
+    const { page } = person;
+    await person.openConversation('#general');
+    await page.locator('textarea').pressSequentially('half a thought');
+
+    await conclave(cluster, 'users', 'reset-password', 'noa');
+    await page.locator('.sign-in').waitFor();
+    expect(await page.evaluate(() => Object.values(localStorage))).toContain('half a thought');
+  });
+
   it("signs out other devices but not this browser's tabs, and renews the push subscription", async () => {
     await conclave(cluster, 'push', 'on');
     await conclave(cluster, 'push', 'services', 'localhost:1');
