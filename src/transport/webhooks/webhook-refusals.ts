@@ -4,7 +4,7 @@
  * `conclave doctor` report the refusal too, even if no room can take the notice.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { runView } from '../../base/run-view.ts';
 import { DAY_MS, HOUR_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
@@ -40,6 +40,10 @@ const RETRY_DELAY_MS = 1_000;
 export class HookRefusals {
   readonly #source: HookSource;
   readonly #byBot = new Map<AccountIndex, Refusals>();
+  /** Settles when the latest scan for `list` has ended. */
+  #lastScan: Promise<unknown> = Promise.resolve();
+  /** The scan that has not begun yet. */
+  #nextScan: Promise<readonly RefusedWebhook[]> | null = null;
 
   constructor(source: HookSource) {
     this.#source = source;
@@ -72,10 +76,23 @@ export class HookRefusals {
     });
   }
 
-  /** Lists what this node has refused, and what the notices show of other nodes and earlier runs. */
-  async list(): Promise<readonly RefusedWebhook[]> {
+  /**
+   * Lists what this node has refused, and what the notices show of other nodes and earlier runs. Calls share
+   * the next scan, because concurrent scans would add up within one turn.
+   */
+  list(): Promise<readonly RefusedWebhook[]> {
+    this.#nextScan ??= this.#lastScan.then(() => {
+      this.#nextScan = null;
+      return this.#scan();
+    });
+    this.#lastScan = this.#nextScan.catch(() => undefined);
+    return this.#nextScan;
+  }
+
+  async #scan(): Promise<readonly RefusedWebhook[]> {
     const found: RefusedWebhook[] = [];
     for (const key of this.#source.views().hookKeys) {
+      await nextTurn();
       const hook = this.#source.views().hook(key);
       if (hook === null) continue;
 
