@@ -96,7 +96,7 @@ export class Host {
         .then(async (socket) => {
           if (tls === undefined) return socket;
 
-          // Node's HTTP client refuses a socket with unread bytes, such as the server's half of the handshake.
+          // Node's HTTP client refuses a socket with unread bytes, such as a part of the handshake.
           const secured = connectTls({ ...tls, socket });
           await once(secured, 'secureConnect');
           return secured;

@@ -34,8 +34,8 @@ const MAY_BE_PART = 36;
 const ROW_BYTES = 37;
 
 /**
- * The texts whose keys are computed together. All texts of a slab would make objects so large that only a full
- * garbage collection frees them.
+ * The texts whose keys are computed together. All texts of a slab would make objects so large that only a
+ * full garbage collection frees them.
  */
 const ROWS_PER_BATCH = 400;
 
