@@ -4,20 +4,14 @@ import { expect, it } from 'vitest';
 import { nodeJsAdvice } from '../../../src/cli/diagnose/node-js-support.ts';
 
 it.each([
+  ['26.1.0', '2028-12-25', undefined],
   [
-    '20.20.2',
-    '2026-12-25',
-    'Node.js 20 has had no security fixes since 2026-04-30. Upgrade to Node.js 24 or 26',
-  ],
-  ['25.1.0', '2026-12-25', 'Node.js 25 has had no security fixes since 2026-06-01. Upgrade to Node.js 26'],
-  ['22.12.0', '2026-12-25', undefined],
-  [
-    '22.12.0',
-    '2027-04-30',
-    'Node.js 22 gets security fixes only until 2027-04-30. Upgrade to Node.js 24 or 26',
+    '26.1.0',
+    '2029-04-30',
+    'Node.js 26 gets security fixes only until 2029-04-30. Upgrade to the current LTS version',
   ],
   [
-    '26.0.0',
+    '26.1.0',
     '2030-01-01',
     'Node.js 26 has had no security fixes since 2029-04-30. Upgrade to the current LTS version',
   ],
