@@ -4,7 +4,7 @@ import type { Locator } from 'playwright-core';
 const MAX_TYPED = 60;
 
 /**
- * Replaces a field's text with real key presses. Playwright's `fill` selects the field anew, and so hides
+ * Replaces a field's text with real key presses. Playwright's `fill` selects the field again, and so hides
  * that it has lost its caret. It suits only fields for dates and times.
  */
 export async function typeInto(field: Locator, text: string): Promise<void> {

@@ -10,7 +10,7 @@ export interface InvitationLink {
   readonly mail: string;
   /** The account name of the user who invites; empty if it is not known. */
   readonly by: string;
-  /** The room of a guest, such as `#acme`. Empty does not prove a full account: older links name no room. */
+  /** The room of a guest, such as `#acme`. Empty for a member, and in a link from an older release. */
   readonly guestRoom: string;
 }
 

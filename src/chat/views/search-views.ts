@@ -273,7 +273,7 @@ class Scan {
 
   /**
    * The page if the scan stops at this frontier. The cursor must be a line that the reader sees, because it
-   * shows that line's time. So this is null, and the scan goes on, while it has met only hidden lines.
+   * shows that line's time. Null while the scan has seen only hidden lines, so that it continues.
    */
   *#pageAbove(frontier: number): Pausing<TimeSearchPage | null> {
     const reader = this.#reader;

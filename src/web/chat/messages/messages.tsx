@@ -208,7 +208,7 @@ function useLoadingNearEnds({ conversation, onOlder, onNewer }: MessagesProps, w
   );
   const mayLoad = commentCount < maxComments;
 
-  // Each new page changes one of these keys. That end is then measured anew, and loading goes on only if it
+  // Each new page changes one of these keys. That end is then measured again. Loading continues only if it
   // is still near.
   const oldestPageKey = pages[0]?.key ?? 0;
   const newestPageKey = pages.at(-1)?.key ?? 0;

@@ -28,7 +28,7 @@ export function restore({ scroller, row, top }: Anchor): void {
   if (Math.abs(shiftPx) > 1) scroller.scrollTop += shiftPx;
 }
 
-/** Keeps the view still when another width wraps the lines anew, as when a thread opens beside them. */
+/** Keeps the view still when a change of width rewraps the lines, as when a thread opens beside them. */
 export function useAnchorAcrossWidths(
   scroller: { readonly current: HTMLElement | null },
   isEnabled: boolean,
