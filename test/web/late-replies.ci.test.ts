@@ -125,6 +125,33 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     await untilStored(`history|${room}`, '@okafor + @okafor !');
   });
 
+  it('Enter completes a listed room at once, while the conversations are still loading', async () => {
+    await ben.askAll('create|#kitchen');
+    const tab = await Person.open(cluster, 'n1', 'okafor', browser);
+    await tab.signIn();
+    await tab.openConversation(room);
+
+    // After the reload, the node gets the request for the rooms, but none from `chats` on.
+    await tab.page.routeWebSocket(/pipe/, (socket) => {
+      const node = socket.connectToServer();
+      let isCut = false;
+      socket.onMessage((text) => {
+        for (const line of String(text).split(/(?<=\n)/)) {
+          isCut ||= /\bchats\b/.test(line);
+          if (!isCut) node.send(line);
+        }
+      });
+    });
+    await tab.page.reload();
+
+    const composer = tab.page.getByRole('textbox', { name: /^Message to/ });
+    await typeInto(composer, 'See #kit');
+    await tab.page.getByRole('option', { name: '#kitchen' }).waitFor();
+    await tab.page.keyboard.press('Enter');
+    expect(await composer.inputValue()).toBe('See #kitchen ');
+    await tab.page.context().close();
+  });
+
   it('a display name becomes a mention right after a reload, and the next message stays behind it', async () => {
     await typeAfterReload('@Ben Okafor!\nok\n');
     await untilStored(`history|${room}`, '@okafor!');

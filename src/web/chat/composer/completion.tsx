@@ -261,7 +261,8 @@ function useChoices(
 
   const waitForChoices = (key: string): Wait => {
     if (kind === 'emoji') return emoji.length > 0 ? null : loadEmoji().then((found) => setEmoji(found ?? []));
-    if (kind === 'room') return waitForLists(session);
+    // All rooms come in one reply, ahead of the other lists, so the later replies add no option.
+    if (kind === 'room') return rooms.length > 0 ? null : waitForLists(session);
     if (kind !== 'person' || !expectsReplies(session.state.value)) return null;
 
     // After an account's whole name or `@all`, Enter sends, whoever else is found.
