@@ -2,7 +2,6 @@
 
 import { visibleText } from '../../chat/text/visible-text.ts';
 import type { CheckedFiles } from '../../node/backups/backup-files.ts';
-import type { RestoredFiles } from '../../node/backups/restore-files.ts';
 import { filesText } from '../../status/file-copies.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
 import { CliError } from '../output.ts';
@@ -55,31 +54,24 @@ export const describeExpectedLoss = (files: CheckedFiles, source: string): reado
   ...(files.unreadable.length === 0 ? [] : [UNREADABLE_ADVICE]),
 ];
 
-/** @throws {CliError} if an intact file could not be copied into the draft of a new cluster. */
-export function assertAllCopied({ notCopied, problem }: RestoredFiles): void {
-  if (problem === null) return;
+/** Explains why an intact file could not be copied into the draft of a new cluster. */
+export function throwNotCopied(error: unknown): never {
   throw new CliError(
-    `no cluster was created, because ${filesText(notCopied.length)} could not be copied (${problem}): ${listNames(notCopied)}. Correct that error, and run the command again. To continue without those files, add --accept-loss.`,
+    `no cluster was created, because a file could not be copied (${(error as Error).message}). Correct that error, and run the command again.`,
   );
 }
 
 /** Counts the restored files, and names all others. `source` is where they were looked for. */
-export function describeRestoredFiles(files: RestoredFiles, source: string): readonly string[] {
+export function describeRestoredFiles(files: CheckedFiles, source: string): readonly string[] {
   const included = files.intact.length === 0 ? [] : [`It includes ${filesText(files.intact.length)}.`];
   const faults = describeFaults(files);
-  const leftOut = [
-    ...faults,
-    ...describeLost(files.lost),
-    ...nameFiles(`Files that could not be copied (${files.problem})`, files.notCopied),
-  ];
+  const leftOut = [...faults, ...describeLost(files.lost)];
   if (leftOut.length === 0) return included;
 
-  const advice = `Correct that error, and copy them by hand into files/ in any node's data folder (${GUIDE}).`;
   const remedy = `They were expected in ${source}. If you have them in a backup, copy the contents of its .files folder into files/ in any node's data folder (${GUIDE}).`;
   return [
     ...included,
     ...leftOut,
-    ...(files.problem === null ? [] : [advice]),
     'These files were left out. Their messages are intact.',
     ...(faults.length === 0 ? [] : [remedy]),
     ...(files.unreadable.length === 0 ? [] : [UNREADABLE_ADVICE]),

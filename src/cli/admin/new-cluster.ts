@@ -6,7 +6,6 @@
 
 import { existsSync } from 'node:fs';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
-import type { RestoredFiles } from '../../node/backups/restore-files.ts';
 import { CliError } from '../output.ts';
 import { buildDraft, publishDraft, removeDrafts } from '../node/folder-draft.ts';
 import { isThisMachine } from '../node/preflight.ts';
@@ -42,19 +41,18 @@ export function assertUnused(folders: readonly NodeFolder[]): void {
 }
 
 /**
- * Lets `fill` build a new data folder for `path`, and puts it in place. Resolves with the result of `fill`,
- * and the new paths of this machine's old folders.
+ * Lets `fill` build a new data folder for `path`, and puts it in place. Resolves with the new paths of this
+ * machine's old folders.
  * @throws {CliError} if a node has started meanwhile.
  */
 export async function replaceFolders(
   config: ClusterConfig,
   path: string,
-  fill: (draft: string) => Promise<RestoredFiles>,
-): Promise<{ readonly files: RestoredFiles; readonly oldPaths: readonly string[] }> {
-  const files = await buildDraft(path, async (draft) => {
-    const restored = await fill(draft);
+  fill: (draft: string) => Promise<void>,
+): Promise<readonly string[]> {
+  await buildDraft(path, async (draft) => {
+    await fill(draft);
     assertUnused(localNodeFolders(config));
-    return restored;
   });
 
   const oldFolders = localNodeFolders(config).map((folder) => folder.path);
@@ -62,7 +60,7 @@ export async function replaceFolders(
 
   // An earlier attempt may have chosen another node. A leftover draft would keep that node from starting.
   for (const { id } of config.nodes) removeDrafts(nodeDataDir(config, id));
-  return { files, oldPaths };
+  return oldPaths;
 }
 
 export const firstLocalNode = (config: ClusterConfig): NodeConfig | undefined =>

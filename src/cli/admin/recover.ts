@@ -27,7 +27,7 @@ import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
 import { readerCredentials } from '../api/credentials.ts';
 import { oldFoldersOf, refuseHalfPublished, refuseMountPoint } from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
-import { assertAllCopied, describeExpectedLoss, describeRestoredFiles } from './describe-files.ts';
+import { describeExpectedLoss, describeRestoredFiles, throwNotCopied } from './describe-files.ts';
 import { accessRightsReminder, describeReopened } from './reopened-accounts.ts';
 import { adoptTree } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
@@ -128,16 +128,14 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const chat = await asStored(reported, () => readChat(path, options.before));
 
   // Link the uploaded files from the old folders into the new one, which gets the old one's owner.
-  const { files, oldPaths } = await replaceFolders(config, path, async (draft) => {
+  const oldPaths = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, node, draft);
-    const linked = await restoreFiles(found, draft, 'linked');
-    if (options.acceptLoss !== true) assertAllCopied(linked);
+    await restoreFiles(found, draft, 'linked').catch(throwNotCopied);
     adoptTree(draft, path);
 
     // Check that a node can load the result. The memory may not suffice for two copies of the chat.
     chat.machine.discardState();
     await readNodeFolder(draft);
-    return linked;
   }).catch((error: unknown) => {
     if (bugSiteOf(error) === null) throw error;
     throw new CliError(
@@ -148,7 +146,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   printLines(
     '',
     `A new cluster is ready to start with the data of ${node}. The old data is in ${oldPaths.map((old) => shellPath(old, folder)).join(', ')}.`,
-    ...describeRestoredFiles(files, 'the old data'),
+    ...describeRestoredFiles(found.checked, 'the old data'),
     ...accessRightsReminder(`the data of ${node}`),
     nextSteps(config, node),
   );

@@ -4,49 +4,29 @@ import { copyFile, link, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { adoptTree, publishFile, syncFolder } from '../../disk/durable-files.ts';
 import { filesFolder } from '../node-files.ts';
-import type { ReferencedFile } from '../../uploads/upload.ts';
-import type { CheckedFiles, FoundFiles } from './backup-files.ts';
-
-/** The result of copying a chat's files. `intact` has only those that were copied. */
-export interface RestoredFiles extends CheckedFiles {
-  /** The intact files that could not be copied. */
-  readonly notCopied: readonly ReferencedFile[];
-  /** The system error for the first of them; null if there is none. */
-  readonly problem: string | null;
-}
+import type { FoundFiles } from './backup-files.ts';
 
 /**
  * Copies the intact files of a saved chat into a node's data folder. The originals stay in place.
  * @param method `linked` uses hard links, which share the disk space and the owner.
+ * @throws the system error of the first copy that fails, so that no intact file is left out.
  */
 export async function restoreFiles(
   { checked, placeOf: folderOf }: FoundFiles,
   nodeFolder: string,
   method: 'linked' | 'copied',
-): Promise<RestoredFiles> {
-  if (checked.intact.length === 0) return { ...checked, notCopied: [], problem: null };
+): Promise<void> {
+  if (checked.intact.length === 0) return;
   const targetFolder = filesFolder(nodeFolder);
   await mkdir(targetFolder, { recursive: true, mode: 0o700 });
 
-  const intact: ReferencedFile[] = [];
-  const notCopied: ReferencedFile[] = [];
-  let problem: string | null = null;
   const copy = method === 'linked' ? linkOrCopy : copyDurably;
-  for (const file of checked.intact) {
-    try {
-      await copy(join(folderOf(file), file.id), join(targetFolder, file.id));
-      intact.push(file);
-    } catch (error) {
-      notCopied.push(file);
-      problem ??= (error as Error).message;
-    }
-  }
+  for (const file of checked.intact) await copy(join(folderOf(file), file.id), join(targetFolder, file.id));
 
   syncFolder(targetFolder);
   syncFolder(nodeFolder);
   // Give the copies the owner of the node's folder.
   if (method === 'copied') adoptTree(targetFolder, nodeFolder);
-  return { ...checked, intact, notCopied, problem };
 }
 
 /**
