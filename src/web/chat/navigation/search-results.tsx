@@ -109,7 +109,8 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
     if (!isCurrent()) return;
     setPeople({ query, names: found.map(({ name }) => name) });
 
-    const outcome = await search(session, query);
+    // The previous summary must not count this query's first results.
+    const outcome = await search(session, query, null, () => setSearched(null));
     if (outcome !== null) setSearched({ ...outcome, query });
   });
 

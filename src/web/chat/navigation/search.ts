@@ -7,6 +7,7 @@
 import { ambiguousName, readLeadingName, type AmbiguousName } from '../../../chat/text/names.ts';
 import { parseUtcTime, takeLinkFilter } from '../../../chat/text/search-terms.ts';
 import type { TimePosition } from '../../../chat/text/time-position.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
@@ -252,8 +253,8 @@ const FROM_WORD = /(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi;
 /** Captures `lobby` in `in:lobby` and `in:#lobby`. */
 const IN_ROOM = /(?<!\S)in:#?(\S+)/gi;
 
-/** The text of the current search. */
-let currentSearch = '';
+/** Counts the calls of `search`, so that each can tell whether a later one has replaced it. */
+let searchCount = 0;
 
 export interface SearchOutcome {
   /** Where the search continues; null if it is complete. */
@@ -264,15 +265,18 @@ export interface SearchOutcome {
 
 /**
  * Loads a page of a search into `state.found`, newest first. An empty text ends the search.
+ * @param onReplaced is called when the first results replace those of the previous search. More may follow.
  * @returns null if the search has ended, or the user has started another.
  */
 export async function search(
   session: ChatSession,
   typed: string,
   cursor: TimePosition | null = null,
+  onReplaced = (): void => undefined,
 ): Promise<SearchOutcome | null> {
   const { state, request } = session;
-  currentSearch = typed;
+  const ownCount = (searchCount += 1);
+  const isWanted = (): boolean => searchCount === ownCount;
   const setFound = (found: ChatState['found']): void => state.change((now) => ({ ...now, found }));
   if (typed === '') {
     setFound(null);
@@ -282,7 +286,7 @@ export async function search(
   // The page may not have the profiles of the people in the filters.
   for (const [, word = ''] of typed.matchAll(FROM_WORD)) await session.findPeople(word);
   await session.lists.findRenamedRooms(Array.from(typed.matchAll(IN_ROOM), ([, it]) => `#${it}`));
-  if (currentSearch !== typed) return null;
+  if (!isWanted()) return null;
 
   const problem = searchProblem(typed, state.value);
   if (problem !== '') {
@@ -290,15 +294,17 @@ export async function search(
     return { next: null, problem };
   }
 
-  const { reply, lines, next } = await requestSearchPage(
-    request,
-    searchArguments(typed, state.value),
-    cursor,
-    () => currentSearch === typed,
-  );
-  if (currentSearch !== typed) return null;
+  let hasOldResults = cursor === null;
+  const onLines = (lines: readonly ConversationLine[]): void => {
+    setFound(withSearchPage(hasOldResults ? [] : (state.value.found ?? []), lines));
+    if (hasOldResults) onReplaced();
+    hasOldResults = false;
+  };
+  const query = searchArguments(typed, state.value);
+  const { reply, next } = await requestSearchPage(request, query, cursor, { onLines, isWanted });
+  if (!isWanted()) return null;
 
-  setFound(withSearchPage(cursor === null ? [] : (state.value.found ?? []), lines));
+  if (hasOldResults) setFound([]);
   return { next, problem: reply.code === 'ok' ? '' : session.explain(reply.text) };
 }
 

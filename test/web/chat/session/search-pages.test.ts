@@ -18,6 +18,18 @@ const requestTo =
     return { ticket: null, number: null, line, code: 'ok', lines, text: end };
   };
 
+async function loadPage(
+  request: ReturnType<typeof requestTo>,
+  query: string,
+  cursor: TimePosition | null,
+  isWanted = () => true,
+) {
+  const lines: ConversationLine[] = [];
+  const onLines = (found: readonly ConversationLine[]): void => void lines.push(...found);
+  const { next } = await requestSearchPage(request, query, cursor, { onLines, isWanted });
+  return { lines, next };
+}
+
 /** Loads all pages, and returns the IDs. */
 async function searchAll(query: string): Promise<readonly number[]> {
   // The lines 1 to 4 have the same times as 5 to 8.
@@ -29,7 +41,7 @@ async function searchAll(query: string): Promise<readonly number[]> {
   let results: readonly ConversationLine[] = [];
   let cursor: TimePosition | null = null;
   do {
-    const { lines, next } = await requestSearchPage(request, query, cursor);
+    const { lines, next } = await loadPage(request, query, cursor);
     results = withSearchPage(results, lines);
     cursor = next;
   } while (cursor !== null);
@@ -50,10 +62,27 @@ it('one request of the page brings the first result or the final none, however m
   expect(chat.page('find|xylophone').ids).toEqual([]);
 
   const request = requestTo(chat);
-  expect(await requestSearchPage(request, 'xylophone', null)).toMatchObject({
+  expect(await loadPage(request, 'xylophone', null)).toMatchObject({
     lines: [{ id: 1 }],
     next: null,
   });
-  expect(await requestSearchPage(request, 'zither', null)).toMatchObject({ lines: [], next: null });
-  expect(await requestSearchPage(request, 'xylophone', null, () => false)).toMatchObject({ lines: [] });
+  expect(await loadPage(request, 'zither', null)).toMatchObject({ lines: [], next: null });
+  expect(await loadPage(request, 'xylophone', null, () => false)).toMatchObject({ lines: [] });
+});
+
+it('a search passes the results of a reply on before it requests the next', async () => {
+  const chat = new ImportedChat();
+  chat.import('#a', ['tea', 'tea', 'tea']);
+  budgets.foundLines = 2;
+
+  const steps: string[] = [];
+  const request = (line: string): Promise<ClientReply> => {
+    steps.push('request');
+    return requestTo(chat)(line);
+  };
+  const onLines = (lines: readonly ConversationLine[]): void =>
+    void steps.push(`${lines.map(({ id }) => id)}`);
+  await requestSearchPage(request, 'tea', null, { onLines, isWanted: () => true });
+
+  expect(steps).toEqual(['request', '3,2', 'request', '1']);
 });
