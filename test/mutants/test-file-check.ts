@@ -1,17 +1,18 @@
 /* Checks planted bugs that a test file must catch instead of the simulator (`Mutant.heldBy`). */
 
 import { execFile } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { PROJECT, type Copies, type Copy } from './project-copies.ts';
 import type { Mutant } from './mutant.ts';
 
 const VITEST = join(PROJECT, 'node_modules/vitest/vitest.mjs');
-/** How many characters of an unparsable report are quoted in the error. */
+/** How many characters of the output are quoted in the error if there is no report. */
 const QUOTED_LENGTH = 400;
 /** Wall time, far longer than a test file takes on a busy machine. */
 const LIMIT_MS = 1_200_000;
-const MAX_REPORT_BYTES = 16 * 1024 * 1024;
+const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
 
 /** A test file "holds" a bug if it fails with the bug and passes without it. */
 export type TestFileResult =
@@ -60,10 +61,13 @@ interface Report {
 
 /** Runs one test file in a copy, then releases the copy. A timeout counts as a failure. */
 async function failures(copy: Copy, file: string): Promise<readonly string[]> {
+  const report = join(copy.folder, 'report.json');
   try {
-    const { stdout, isOutOfTime } = await runVitest(copy.folder, file);
-    return isOutOfTime ? [`it did not end within ${LIMIT_MS} ms`] : failuresIn(stdout, file);
+    const { output, isOutOfTime } = await runVitest(copy.folder, file, report);
+    return isOutOfTime ? [`it did not end within ${LIMIT_MS} ms`] : failuresIn(report, file, output);
   } finally {
+    // The folder is used again, and a run that writes no report must not get this one's.
+    rmSync(report, { force: true });
     copy.release();
   }
 }
@@ -71,31 +75,31 @@ async function failures(copy: Copy, file: string): Promise<readonly string[]> {
 function runVitest(
   folder: string,
   file: string,
-): Promise<{ readonly stdout: string; readonly isOutOfTime: boolean }> {
-  const args = [VITEST, 'run', file, '--reporter=json', '--bail=1', '--root', folder];
+  report: string,
+): Promise<{ readonly output: string; readonly isOutOfTime: boolean }> {
+  const args = [VITEST, 'run', file, '--bail=1', '--root', folder];
   const options = {
     cwd: folder,
-    // Includes all random runs, because one of them may be what catches the bug. An inherited
-    // `TEST_REPORT` would send the report to the outer run's file.
-    env: { ...process.env, TEST_DEPTH: 'deep', TEST_SHRINKING: 'off', TEST_REPORT: '' },
+    // Includes all random runs, because one of them may be what catches the bug.
+    env: { ...process.env, TEST_DEPTH: 'deep', TEST_SHRINKING: 'off', TEST_REPORT: report },
     timeout: LIMIT_MS,
-    maxBuffer: MAX_REPORT_BYTES,
+    maxBuffer: MAX_OUTPUT_BYTES,
     killSignal: 'SIGKILL',
   } as const;
   return new Promise((resolve) => {
     // The exit code adds nothing to the report.
-    execFile(process.execPath, args, options, (error, stdout) => {
-      resolve({ stdout, isOutOfTime: error?.killed === true });
+    execFile(process.execPath, args, options, (error, stdout, stderr) => {
+      resolve({ output: stderr || stdout, isOutOfTime: error?.killed === true });
     });
   });
 }
 
-function failuresIn(report: string, file: string): readonly string[] {
+function failuresIn(report: string, file: string, output: string): readonly string[] {
   let results: Report['testResults'];
   try {
-    results = (JSON.parse(report) as Report).testResults;
+    results = (JSON.parse(readFileSync(report, 'utf8')) as Report).testResults;
   } catch (cause) {
-    throw new Error(`${file} could not be run: ${report.slice(0, QUOTED_LENGTH)}`, { cause });
+    throw new Error(`${file} could not be run: ${output.slice(0, QUOTED_LENGTH)}`, { cause });
   }
   const tests = results.flatMap(({ assertionResults }) => assertionResults);
   if (tests.length === 0)
