@@ -15,6 +15,8 @@ export interface RefHook {
   key: string;
   /** The account that chose the code; 0 for an operator of the cluster. */
   creator: number;
+  /** Whether it has fixed the room of the posts that name none. */
+  isStrict: boolean;
   /** The posts that the code may edit, by the ID of the first part, each with its room and later parts. */
   readonly posts: Map<number, { readonly room: RefRoom; later: readonly number[] }>;
   /** The first lines of the posts that had a pending ID, and the cluster time at which that ID expires. */
@@ -70,6 +72,7 @@ export class ReferenceHooks {
     room.memberships.delete(hook.bot.index);
     hook.rooms = hook.rooms.filter((it) => it !== room);
     for (const [id, post] of hook.posts) if (post.room === room) hook.posts.delete(id);
+    hook.isStrict ||= this.#conversations.hasVersion13;
     if (hook.rooms.length > 0) return;
     for (const { memberships } of this.#conversations.rooms) memberships.delete(hook.bot.index);
     this.#state.removeAccount(hook.bot.index);
@@ -97,7 +100,8 @@ export class ReferenceHooks {
   change(
     actor: Actor,
     command:
-      Pick<Of<'hook'>, 'kind' | 'room' | 'name' | 'key'> | Pick<Of<'unhook'>, 'kind' | 'room' | 'name'>,
+      | Pick<Of<'hook'>, 'kind' | 'room' | 'name' | 'key' | 'isStrict'>
+      | Pick<Of<'unhook'>, 'kind' | 'room' | 'name'>,
     machineResult: ChatResult,
   ): ChatResult {
     const room = this.#conversations.roomCalled(command.room);
@@ -115,7 +119,7 @@ export class ReferenceHooks {
       return succeed('hook-ended', named, line);
     }
 
-    const { key } = command;
+    const { key, isStrict = false } = command;
     if (named === undefined) {
       const reserved = actor.index === 0 ? null : this.#state.reservedNames.accountRefusal(botName);
       if (reserved !== null) return reserved;
@@ -125,6 +129,7 @@ export class ReferenceHooks {
         rooms: [],
         key,
         creator: actor.index,
+        isStrict,
         posts: new Map(),
         pending: new Map(),
       };
@@ -133,12 +138,16 @@ export class ReferenceHooks {
     }
 
     // The webhook exists. The same code adds it to another room, and a new code replaces the old one.
-    if (isHere && named.key === key) return succeed('hook-made', named, null);
+    const isSame = isHere && named.key === key;
+    if (isSame && (named.isStrict || !isStrict)) return succeed('hook-made', named, null);
     if (!isHere && (named.key !== key || !this.#conversations.hasVersion7))
       return refused('bot-taken', botName);
     const affectsOtherRooms = !isHere || named.rooms.length > 1;
     if (affectsOtherRooms && actor.index !== 0 && actor.index !== named.creator)
       return refused('hook-of-another', command.name);
+
+    named.isStrict ||= isStrict;
+    if (isSame) return succeed('hook-made', named, null);
     if (!isHere) return succeed('hook-made', named, this.#enter(named, room));
     [named.key, named.creator] = [key, actor.index];
     named.posts.clear();
