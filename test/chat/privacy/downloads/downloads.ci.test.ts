@@ -156,7 +156,7 @@ class Run {
     // the original.
     const named = (source ?? this.#originalOf(file))?.id ?? 1;
     const isLinked = dice.oneIn(2);
-    if (!isLinked) this.#send(name, `show|${named}`);
+    if (!isLinked) this.#send(name, `preview|show|${named}`);
     const text = `${isLinked ? `[then](https://chat.example/#/${named})` : 'look'} ${site}${address}`;
 
     const message = await this.#store(name, way, text);
