@@ -53,6 +53,12 @@ const SCENARIOS = withEveryIngredient(
   FIXED_SEED,
 );
 
+/**
+ * More work than a request does in a small chat. It is finite, because a search adds a whole turn to the
+ * thread's count of work, and every later turn would then be over at once.
+ */
+const LONG_TURN = 10_000_000;
+
 let worker: MeteredWorker;
 beforeAll(async () => {
   worker = await MeteredWorker.start();
@@ -87,7 +93,7 @@ describe('in a chat that one account has flooded', () => {
         const all = await worker.measure({ scenario, size: 40, turn: budget, wantsResults: true });
         return all.map(({ name, detail, when, result }) => `${name} ${detail} ${when}: ${result}`);
       };
-      expect(await results(turn)).toEqual(await results(Infinity));
+      expect(await results(turn)).toEqual(await results(LONG_TURN));
     });
 
     await fc.assert(isIndependent, { numRuns: IS_DEEP ? 30 : 1, seed: FIXED_SEED, endOnFailure: true });
