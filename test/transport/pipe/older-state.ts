@@ -10,6 +10,14 @@ type Entry = Parameters<ChatMachine['apply']>[0];
 const isCommand = (entry: object): entry is Entry => 'start' in entry;
 
 /**
+ * The prototype that defines the machine's methods. `every-chat-in-a-file.ts` exports a subclass instead, and
+ * a module that an earlier test file has loaded may hold another one.
+ */
+const prototype = Object.hasOwn(ChatMachine.prototype, 'genesis')
+  ? ChatMachine.prototype
+  : (Object.getPrototypeOf(ChatMachine.prototype) as ChatMachine);
+
+/**
  * Runs `build`, which creates a chat and uses it. Then replays that chat's log under an older version of the
  * rules, raises the result to the newest version, and hands it to the nodes as a snapshot.
  */
@@ -19,9 +27,9 @@ export function storedUnder<Built>(
   harnessOf: (built: Built) => PipeHarness,
 ): Built {
   const older = new ChatMachine();
-  const genesis = vi.spyOn(ChatMachine.prototype, 'genesis');
-  const commands = vi.spyOn(ChatMachine.prototype, 'apply');
-  const incarnations = vi.spyOn(ChatMachine.prototype, 'incarnationChanged');
+  const genesis = vi.spyOn(prototype, 'genesis');
+  const commands = vi.spyOn(prototype, 'apply');
+  const incarnations = vi.spyOn(prototype, 'incarnationChanged');
 
   const built = build();
   const [limits] = genesis.mock.lastCall!;
