@@ -81,7 +81,7 @@ it('a search passes the results of a reply on before it requests the next', asyn
     return requestTo(chat)(line);
   };
   const onLines = (lines: readonly ConversationLine[]): void =>
-    void steps.push(`${lines.map(({ id }) => id)}`);
+    void steps.push(lines.map(({ id }) => id).join());
   await requestSearchPage(request, 'tea', null, { onLines, isWanted: () => true });
 
   expect(steps).toEqual(['request', '3,2', 'request', '1']);
