@@ -240,9 +240,11 @@ export function withConfirmedLine(state: ChatState, line: ConversationLine): Cha
   // The user may have left the room since.
   if (isRoom(name) && !state.conversations.has(keyOf(name))) return state;
 
+  // After a reload, the history can overtake the reply. Its copy has the real flags, and any later edit.
+  if (line.kind === 'text' && lineInHistory(state, name, line.id) !== undefined) return state;
+
   // A request for history loads a line together with those before it.
-  const isAhead = ({ older }: Conversation): boolean =>
-    older !== 'unknown' && line.kind === 'text' && lineInHistory(state, name, line.id) === undefined;
+  const isAhead = ({ older }: Conversation): boolean => older !== 'unknown' && line.kind === 'text';
 
   const quoted = withQuotesChanged(state.quoted, line);
   return withConversation({ ...state, quoted }, name, (conversation) => ({

@@ -6,6 +6,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { withConfirmedLine, withNewLine } from '../../../../src/web/chat/model/chat-state.ts';
 import { linesOf } from '../../../../src/web/chat/model/conversation.ts';
+import { withOlderLines } from '../../../../src/web/chat/model/history.ts';
 import { returns } from '../../../../src/web/chat/session/attention.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
@@ -56,4 +57,18 @@ it('does not count a line that has just arrived on the screen when a read mark b
   page.session.state.change((state) => withNewLine(withNewLine(state, first!, 'seen'), second!, 'seen'));
   page.session.marks.onNotice('#hall', first!.id);
   expect(hall()).toMatchObject({ unread: 0, readUpTo: first!.id });
+});
+
+it('keeps a loaded post when its confirmation arrives later', async () => {
+  const { page, hall, shown } = await reportWithMissingLine();
+  const confirmed = { ...shown, text: 'as it was before an edit', isCrossed: true as const };
+  page.session.state.change((state) => withConfirmedLine(state, confirmed));
+  expect(linesOf(hall()).find(({ id }) => id === shown.id)).toEqual(shown);
+});
+
+it('learns from the history whether a confirmed post has crossed others', async () => {
+  const { hall } = await reportWithMissingLine();
+  const { isCrossed, ...stored } = linesOf(hall()).at(-1)!;
+  expect(isCrossed).toBe(true);
+  expect(linesOf(withOlderLines(hall(), [stored], 'nothing')).at(-1)).toEqual(stored);
 });
