@@ -98,4 +98,37 @@ describe("the operator's commands", () => {
     const { failure } = await player.play({ seed: 1_669_378_028, layout: 'aba', rounds: [round] });
     expect(failure).toBeNull();
   });
+
+  it('save a backup that lacks a lost file, while a follower is a few entries behind', async () => {
+    // The restore loses a file for good. A message then arrives just before the backup's snapshot.
+    const plan: Plan = {
+      seed: -1802104487,
+      layout: 'aaa',
+      rounds: [
+        {
+          command: 'restore',
+          choices: { name: 'mon', namesNode: false, damages: [{ part: 'file', file: 3, damage: 'cut-off' }] },
+          node: 7,
+          traffic: [{ kind: 'file', bytes: 100000 }],
+          troubles: [
+            { kind: 'leader-deposed', node: null, file: 0, damage: 'emptied', spared: 2 },
+            { kind: 'damaged-copies', node: 5, file: 7, damage: 'emptied', spared: 0 },
+          ],
+          laterTraffic: [],
+          interruptions: [],
+        },
+        {
+          command: 'backup',
+          choices: { name: 'tue', asks: true, damages: [] },
+          node: 7,
+          traffic: [{ kind: 'deletion', post: 6 }],
+          troubles: [{ kind: 'uneven-snapshots', node: 0, file: 9, damage: 'cut-off', spared: 1 }],
+          laterTraffic: [{ kind: 'message' }],
+          interruptions: [{ kind: 'traffic', gap: 0, node: 3, traffic: { kind: 'message' } }],
+        },
+      ],
+    };
+
+    expect((await player.play(plan)).failure).toBeNull();
+  });
 });
