@@ -53,19 +53,14 @@ export function withOlderLines(
   const before = lines.filter(({ id }) => id < firstLoaded);
   // The remaining lines overlap the known ones, which may have arrived during the request.
   const missing = lines.filter(({ id }) => id >= firstLoaded && !hasLine(known, id));
-  const pages = concatPages(paginate(before), [...missing, ...uncrossed(known, lines)].reduce(insert, known));
-  return withDeletions({ ...conversation, pages, older }, lines);
-}
 
-/**
- * Corrects the known lines that count as crossed, although their loaded copies do not. The page assumes that
- * flag for a message that is only confirmed, and no pushed line follows if it was stored before a reload.
- */
-function uncrossed(known: readonly Page[], loaded: readonly ConversationLine[]): readonly ConversationLine[] {
-  const plainIds = new Set(loaded.filter(({ isCrossed }) => !isCrossed).map(({ id }) => id));
-  return known
-    .flatMap(({ lines }) => lines.filter(({ id, isCrossed }) => isCrossed && plainIds.has(id)))
-    .map(({ isCrossed: _assumed, ...line }) => line);
+  // A message that is only confirmed has its first text, and counts as crossed. If it was stored before a
+  // reload, no pushed line corrects it, so the loaded copy does.
+  const crossed = known.flatMap((page) => page.lines.filter((it) => it.kind === 'text' && it.isCrossed));
+  const corrected = lines.filter(({ id }) => crossed.some((it) => it.id === id));
+
+  const pages = concatPages(paginate(before), [...missing, ...corrected].reduce(insert, known));
+  return withDeletions({ ...conversation, pages, older }, lines);
 }
 
 /**

@@ -72,3 +72,9 @@ it('learns from the history whether a confirmed post has crossed others', async 
   expect(isCrossed).toBe(true);
   expect(linesOf(withOlderLines(hall(), [stored], 'nothing')).at(-1)).toEqual(stored);
 });
+
+it('shows the edit of a confirmed post that the history has', async () => {
+  const { hall } = await reportWithMissingLine();
+  const stored = { ...linesOf(hall()).at(-1)!, kind: 'edited' as const, text: 'changed on the phone' };
+  expect(linesOf(withOlderLines(hall(), [stored], 'nothing')).at(-1)).toEqual(stored);
+});
