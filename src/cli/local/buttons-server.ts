@@ -127,7 +127,7 @@ function serveEvents(reply: FastifyReply, relay: (output: RelayOutput) => () => 
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
   const stopRelay = relay({
-    // Node 24 may never emit a response's `drain` after a string that is not ASCII, so this writes bytes.
+    // Node 26.10 may never emit a response's `drain` after a string that is not ASCII, so this writes bytes.
     write: (json) => raw.write(Buffer.from(`data: ${json}\n\n`)),
     onceReady: (callback) => raw.once('drain', callback),
   });

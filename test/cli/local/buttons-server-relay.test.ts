@@ -41,7 +41,7 @@ it('resumes the event stream after a slow reader has received a long event that 
   page.push('GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n');
   const [, events] = (await once(node, 'request')) as [unknown, ServerResponse];
 
-  // The text exceeds Node 24's high-water mark of 64 KiB in bytes (90,000), but not in characters.
+  // The text exceeds Node's high-water mark of 64 KiB in bytes (90,000), but not in characters.
   const text = '語'.repeat(30_000);
   events.write(`data: "${text}"\n\n`);
   await until('the long event arrives', () => received.includes(text));

@@ -38,7 +38,7 @@ export async function* streamJsonList(
 
 /**
  * Makes the body of a response from chunks of text. `objectMode: false` turns each into bytes, because a long
- * string that is not ASCII would stall the response. Node 24 measures a string in bytes when it asks the
+ * string that is not ASCII would stall the response. Node 26.10 measures a string in bytes when it asks the
  * writer to wait, but in characters when it decides whether to emit `drain`.
  */
 export const bodyOf = (chunks: AsyncIterable<string>): Readable =>
