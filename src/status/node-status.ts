@@ -120,6 +120,8 @@ export interface NodeStatus {
   readonly certificateEndsAt: string | null;
   /** Why clients may reject that certificate, depending on the authorities that they trust. */
   readonly certificateDoubt: string | null;
+  /** Why the cluster's certificate was not renewed, as a sentence. Present once that has lasted three days. */
+  readonly renewalFailure?: string;
   /**
    * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.
    */
