@@ -3,6 +3,8 @@ export interface Address {
   /** A name or an IP address; an IPv6 address without its brackets. */
   readonly host: string;
   readonly port: number;
+  /** Set if `host` is only the name for clients, and the node listens on all its addresses. */
+  readonly listensEverywhere?: true;
 }
 
 const MAX_PORT = 65_535;
@@ -29,6 +31,10 @@ export function formatAddress(address: Address): string {
 export function formatHost(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }
+
+/** The URL of an HTTPS port, without the default port and without a slash at its end. */
+export const httpsUrlOf = (address: Address): string =>
+  `https://${address.port === 443 ? formatHost(address.host) : formatAddress(address)}`;
 
 /** Whether this host means all interfaces of the machine. */
 export function isWildcardHost(host: string): boolean {

@@ -21,7 +21,16 @@ interface Contradiction {
 }
 
 /** The keys of a node that hold an address to listen on. */
-export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
+export const ENDPOINTS = [
+  'peer',
+  'client',
+  'http',
+  'clientTls',
+  'https',
+  'irc',
+  'ircTls',
+  'redirect',
+] as const;
 
 /** Finds the first contradiction between the keys of a file that matches the schema. */
 export function findContradiction(file: ClusterFile): Contradiction | undefined {
@@ -30,6 +39,7 @@ export function findContradiction(file: ClusterFile): Contradiction | undefined 
     checkPeerAddresses(file) ??
     checkPorts(file) ??
     checkIrc(file) ??
+    checkSite(file) ??
     checkCertificate(file) ??
     checkTimings(file) ??
     checkLimits(file)
@@ -124,10 +134,28 @@ function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
       };
 }
 
-/** A node that listens for TLS needs a certificate and its key. */
-function checkCertificate({ nodes, tls }: ClusterFile): Contradiction | undefined {
+function checkSite({ nodes, site, tls, secretFile }: ClusterFile): Contradiction | undefined {
+  if (site === undefined) {
+    const index = nodes.findIndex(({ redirect }) => redirect !== undefined);
+    return index === -1 ? undefined : { path: ['nodes', index, 'redirect'], what: 'needs the key site.' };
+  }
+
+  // Nodes send each other the certificate's key, which only a secret protects.
+  if (secretFile === null)
+    return { path: ['site'], what: 'needs a secret. Create one: npx --no conclave secret new' };
+
+  if ((tls.certFile ?? tls.keyFile) !== null)
+    return {
+      path: ['tls'],
+      what: 'cannot be used with site, whose certificate the cluster holds. Remove it.',
+    };
+  return undefined;
+}
+
+/** A node that listens for TLS needs a certificate and its key, unless the cluster holds them. */
+function checkCertificate({ nodes, tls, site }: ClusterFile): Contradiction | undefined {
   const missing = (['certFile', 'keyFile'] as const).find((key) => tls[key] === null);
-  if (missing === undefined) return undefined;
+  if (missing === undefined || site !== undefined) return undefined;
 
   const hasOneFile = tls.certFile !== null || tls.keyFile !== null;
   const usesTls = nodes.some(({ clientTls, https, ircTls }) => (clientTls ?? https ?? ircTls) !== undefined);

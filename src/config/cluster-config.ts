@@ -3,6 +3,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { Address } from './address.ts';
 import type { ClusterFile } from './cluster-schema.ts';
 import type { RetiredSettings } from './retired-keys.ts';
+import type { Site } from './site.ts';
 
 /** A configuration that has been read, validated and fully resolved. */
 export interface ClusterConfig {
@@ -37,6 +38,8 @@ export interface ClusterConfig {
   readonly isSecretInFile?: boolean;
   /** Absolute paths of this machine's certificate and its key; null if it has none. */
   readonly tls?: CertificateFiles | null;
+  /** The name under which all nodes serve TLS, if there is one. Its ports are part of `nodes`. */
+  readonly site?: Site | undefined;
   /**
    * The kind of file. `file` is a `cluster.config.json`, which an operator wrote. `joined` is the
    * `joined.json` that a node saved when it joined an existing cluster.
@@ -78,6 +81,8 @@ export interface NodeConfig {
   /** `irc` is plain IRC, which is allowed only on loopback. `ircTls` is IRC over TLS. */
   readonly irc?: Address;
   readonly ircTls?: Address;
+  /** Plain HTTP that only redirects to the site, and answers the challenges of its certificate authority. */
+  readonly redirect?: Address;
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   wholeNumber,
 } from './limits-schema.ts';
 import { withScope } from './scope.ts';
+import { SiteSchema } from './site.ts';
 
 const fileError = 'must be the path of a file';
 const optionalPath = (description: string) =>
@@ -113,6 +114,9 @@ export const NodeSchema = z
         'host:port for local IRC clients, without TLS. The host must be a loopback address, such as 127.0.0.1. For remote clients, use ircTls.',
       ).optional(),
       ...TlsEndpoints,
+      redirect: addressText(
+        'host:port for plain HTTP that only redirects to the site and answers ACME challenges. It needs site.',
+      ).optional(),
     },
     // Unknown keys keep zod's message. `explainIssues` replaces it with the nearest known key.
     {
@@ -184,6 +188,7 @@ export const ClusterFileSchema = z
     storage: StorageSchema.prefault({}),
     secretFile: SecretFileSchema,
     tls: TlsSchema.prefault({}),
+    site: SiteSchema.optional(),
   })
   .describe('The configuration of a Conclave cluster.');
 

@@ -37,7 +37,9 @@ export function listenHostsFor(
     if (notice !== null) logger.info(notice);
     return hosts;
   };
-  return ({ host }) => {
+  return async ({ host, listensEverywhere }) => {
+    if (listensEverywhere) return [wildcardHost()];
+
     const hosts = cache.get(host) ?? find(host);
     cache.set(host, hosts);
     return hosts;
@@ -279,7 +281,7 @@ export async function hostsToListenOn(host: string, otherHosts: readonly string[
   if (!isLoopbackOnly || !(await includesRemoteHost(otherHosts)))
     return { hosts: localAddresses, notice: null };
   return {
-    hosts: [hasIPv6() ? '::' : '0.0.0.0'],
+    hosts: [wildcardHost()],
     notice: `${host} resolves to ${localAddresses.join(' and ')} here, which other machines cannot reach. Listening on all addresses instead`,
   };
 }
@@ -307,7 +309,8 @@ async function lookUp(name: string): Promise<readonly LookupAddress[]> {
 const isLocalAddress = (address: string): boolean =>
   address.startsWith('127.') || interfaceAddresses().includes(address);
 
-const hasIPv6 = (): boolean => interfaceAddresses().some((address) => isIP(address) === 6);
+const wildcardHost = (): string =>
+  interfaceAddresses().some((address) => isIP(address) === 6) ? '::' : '0.0.0.0';
 
 const interfaceAddresses = (): readonly string[] =>
   Object.values(networkInterfaces()).flatMap((addresses = []) => addresses.map(({ address }) => address));

@@ -8,6 +8,7 @@ import type { Logger } from 'pino';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { MAX_NODES } from '../config/cluster-size.ts';
+import { siteAddress } from '../config/site.ts';
 import type { ClusterNode } from '../raft/driver/cluster-node.ts';
 import type { ClusterMember, MemberAddresses } from '../raft/driver/members-payload.ts';
 import type { ReachableNode } from '../transport/pipe/redirect.ts';
@@ -42,11 +43,12 @@ function advertised({ host, port }: Address, ownHost: string): string {
  */
 export function reachableNodes(
   members: readonly MemberAddresses[],
-  configured: readonly NodeConfig[],
+  { nodes, site }: Pick<ClusterConfig, 'nodes' | 'site'>,
 ): readonly ReachableNode[] {
+  const ofSite = site === undefined ? '' : formatAddress(siteAddress(site, 'clientTls'));
   return members.map(({ id, client }) => {
-    const node = configured.find((candidate) => candidate.id === id);
-    return { id, client, clientTls: node?.clientTls ? advertised(node.clientTls, node.peer.host) : '' };
+    const node = nodes.find((candidate) => candidate.id === id);
+    return { id, client, clientTls: node?.clientTls ? advertised(node.clientTls, node.peer.host) : ofSite };
   });
 }
 

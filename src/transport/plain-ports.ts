@@ -4,7 +4,7 @@
  * the trusted proxies. Plain IRC needs no check, because it listens only on loopback.
  */
 
-import { formatAddress, formatHost, isWildcardHost, type Address } from '../config/address.ts';
+import { formatAddress, formatHost, httpsUrlOf, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { isLoopback, unmapIPv4 } from '../config/ip-address.ts';
 import { Networks } from '../config/limits-schema.ts';
@@ -80,7 +80,8 @@ export class PlainPorts {
     const { id, https } = this.#self;
     const publicUrl = this.#config.nodes.find((node) => node.id === id)?.publicUrl ?? '';
     if (/^https:/i.test(publicUrl)) return publicUrl;
-    return https === undefined ? null : `https://${addressFor(https, ends, hostname)}`;
+    if (https === undefined) return null;
+    return isWildcardHost(https.host) ? `https://${addressFor(https, ends, hostname)}` : httpsUrlOf(https);
   }
 
   /** A program that connects to an address of its own machine has that address as its source. */

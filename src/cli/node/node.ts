@@ -100,13 +100,13 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
 
   // A join writes new settings, so it needs a valid file, and cannot fall back as `configToRun` does.
   const config = configToStart(options, process.cwd(), [id]);
-  const { dataDir, dataDirSource, notices = [], secretFile = null, tls = null } = config;
+  const { dataDir, dataDirSource, notices = [], secretFile = null, tls = null, site } = config;
   const local = {
     dataDir,
     configured: findNode(config, id),
     reads: release.program.reads,
     heapBytes: getHeapStatistics().heap_size_limit,
-    keys: { secretFile, tls },
+    keys: { secretFile, tls, site },
     credentials: operatorCredentials(options),
     checkCanStart: (joining: NodeConfig): Promise<void> => preflight(config, [joining]),
   };

@@ -11,10 +11,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { applyEdits, modify, parse } from 'jsonc-parser';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { nodeId } from '../../base/ordered-log.ts';
-import { formatAddress, formatHost, isWildcardHost, type Address } from '../../config/address.ts';
+import { formatHost, isWildcardHost, type Address } from '../../config/address.ts';
 import type { CertificateFiles, NodeConfig } from '../../config/cluster-config.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
 import { isLoopback } from '../../config/ip-address.ts';
+import { entryOf } from '../../config/load-config.ts';
+import { withoutSitePorts } from '../../config/site.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { CliError } from '../output.ts';
@@ -22,10 +24,11 @@ import { canListenOn } from '../node/preflight.ts';
 
 const TLS_ENDPOINTS: ReadonlySet<string> = new Set(['clientTls', 'https', 'ircTls']);
 
-const addressesOf = (node: NodeConfig): readonly (readonly [string, Address])[] =>
-  ENDPOINTS.flatMap((endpoint) =>
-    node[endpoint] === undefined ? [] : [[endpoint, node[endpoint]] as const],
-  );
+/** The node's own addresses. Those of the site are the same on every machine. */
+function addressesOf(node: NodeConfig): readonly (readonly [string, Address])[] {
+  const own = withoutSitePorts(node);
+  return ENDPOINTS.flatMap((key) => (own[key] === undefined ? [] : [[key, own[key]] as const]));
+}
 
 export const isLocal = (host: string): boolean => isLoopback(host) || host === 'localhost';
 
@@ -152,13 +155,6 @@ export class OwnCertificate {
     );
   }
 }
-
-/** Converts a node to its JSON form in the configuration file. */
-export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => ({
-  id: node.id,
-  ...Object.fromEntries(addressesOf(node).map(([endpoint, address]) => [endpoint, formatAddress(address)])),
-  ...(node.publicUrl === undefined ? {} : { publicUrl: node.publicUrl }),
-});
 
 /**
  * Chooses the entry that leaves a configuration when the node `id` is added to it, if any.

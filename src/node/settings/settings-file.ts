@@ -477,7 +477,7 @@ const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): b
  * All settings that are set, as JSON texts by dotted keys, such as `limits.connections` or `n1.publicUrl`.
  */
 function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
-  const { dataDir, secretFile, tls, nodes } = config;
+  const { dataDir, secretFile, tls, site, nodes } = config;
   const { openAccounts, signUp, ...groups } = settingsOf(config);
 
   // Of the other nodes, only the addresses that the log does not store matter here.
@@ -493,6 +493,8 @@ function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<strin
     ['secretFile', secretFile],
     ['tls.certFile', tls?.certFile],
     ['tls.keyFile', tls?.keyFile],
+    ['site.name', site?.name],
+    ['site.address', site?.address],
     ['openAccounts', openAccounts],
     ['signUp', signUp],
     ...Object.entries(groups).flatMap(([group, settings]) =>

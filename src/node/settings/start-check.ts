@@ -24,7 +24,9 @@ export function tryToListen(address: Address): Promise<void> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy())
       .once('error', (cause) => reject(new ListenError(formatAddress(address), cause)))
-      .listen({ host: address.host, port: address.port }, () => server.close(() => resolve()));
+      .listen({ host: address.listensEverywhere ? undefined : address.host, port: address.port }, () =>
+        server.close(() => resolve()),
+      );
   });
 }
 
@@ -99,8 +101,8 @@ export async function restartAlarm(
 
     // The running node occupies its own ports, but a restart would free them. So for those, only the host is
     // tested, with port 0, which picks any free port.
-    for (const { host, port } of addressesIn(next))
-      await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
+    for (const address of addressesIn(next))
+      await tryToListen({ ...address, port: ownPorts.has(address.port) ? 0 : address.port });
     return null;
   } catch (error) {
     return failedStartAlarm(error);

@@ -8,10 +8,11 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import proxyAddr from '@fastify/proxy-addr';
 import { UNLISTED_PROXY } from '../../base/released-phrases.ts';
-import { formatAddress } from '../../config/address.ts';
+import { httpsUrlOf } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { isLoopback, unmapIPv4 } from '../../config/ip-address.ts';
 import { publicUrlIn } from '../../config/shared-settings.ts';
+import { siteAddress } from '../../config/site.ts';
 import type { MemberStatus } from '../../status/node-status.ts';
 import { Networks } from '../../config/limits-schema.ts';
 import { isThroughProxy } from './admin/admin-guard.ts';
@@ -126,13 +127,14 @@ export const siteNodes = (
  * URL is its own `publicUrl`, or else the one in the shared settings, or else that of its HTTPS port.
  */
 export const publicUrls = (
-  { nodes, shared = {} }: Pick<ClusterConfig, 'nodes' | 'shared'>,
+  { nodes, shared = {}, site }: Pick<ClusterConfig, 'nodes' | 'shared' | 'site'>,
   members: readonly { readonly id: string }[] = [],
 ): ReadonlyMap<string, string> =>
   new Map(
     [...members, ...nodes].flatMap(({ id }) => {
-      const { publicUrl = publicUrlIn(shared, id), https } = nodes.find((node) => node.id === id) ?? {};
-      const url = publicUrl ?? (https && `https://${formatAddress(https)}`);
+      const node = nodes.find((candidate) => candidate.id === id);
+      const https = node?.https ?? (site && siteAddress(site, 'https'));
+      const url = node?.publicUrl ?? publicUrlIn(shared, id) ?? (https && httpsUrlOf(https));
       return url === undefined ? [] : [[id, url]];
     }),
   );

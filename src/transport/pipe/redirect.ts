@@ -130,7 +130,14 @@ function remoteNotice(nodes: readonly ReachableNode[]): string | undefined {
     : nodesNotice(withoutTls.filter(({ client }) => client !== ''));
 }
 
-const tlsNotice = (nodes: readonly ReachableNode[]): string =>
-  nodesNotice(
-    nodes.flatMap(({ id, clientTls = '' }) => (clientTls === '' ? [] : [{ id, client: clientTls }])),
-  );
+/** Nodes that share an address are listed once, under its host name, because any of them may answer there. */
+function tlsNotice(nodes: readonly ReachableNode[]): string {
+  const byAddress = Map.groupBy(nodes, ({ clientTls = '' }) => clientTls);
+  byAddress.delete('');
+
+  const entries = [...byAddress].map(([client, [first, ...others]]) => ({
+    id: first !== undefined && others.length === 0 ? first.id : client.replace(/:\d+$/, ''),
+    client,
+  }));
+  return nodesNotice(entries);
+}
