@@ -46,6 +46,20 @@ const requireHttp = {
   },
 };
 
+/**
+ * Drops the parts of acme-client that Conclave never calls, which are more than half of it: its old interface
+ * to node-forge, and axios's own connections, which the build for browsers lacks.
+ */
+const smallAcmeClient = {
+  name: 'small-acme-client',
+  setup: ({ onResolve, onLoad, resolve }) => {
+    onLoad({ filter: /acme-client\/src\/crypto\/forge\.js$/ }, () => ({ contents: '' }));
+    onResolve({ filter: /^axios$/ }, ({ kind, resolveDir }) =>
+      resolve('axios/dist/browser/axios.cjs', { kind, resolveDir }),
+    );
+  },
+};
+
 /** CommonJS dependencies load Node's modules with `require`. */
 const REQUIRE =
   "import{createRequire as _require}from'node:module';const require=_require(import.meta.url);\n";
@@ -80,7 +94,7 @@ export async function bundle(root, entries) {
     legalComments: 'none',
     // `debug` loads it only if it is there, and here a development tool happens to install it.
     external: ['supports-color'],
-    plugins: [recordSources, withoutLanguages, requireHttp],
+    plugins: [recordSources, withoutLanguages, requireHttp, smallAcmeClient],
     logLevel: 'warning',
     entryPoints: entries,
     outbase: 'src',

@@ -11,13 +11,15 @@ import { TLSSocket, type SecureContext } from 'node:tls';
 import type { LookupAddress } from 'node:dns';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
+import { formatAddress, httpsUrlOf, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { isLoopback } from '../config/ip-address.ts';
 import { Certificate } from '../secrets/certificate.ts';
 import type { HttpServer } from '../transport/http/http-server.ts';
+import { createRedirectServer } from '../transport/http/redirect-server.ts';
 import type { IrcServer } from '../transport/irc/irc-server.ts';
 import type { PipeServer } from '../transport/pipe/pipe-server.ts';
+import type { ClusterCertificate } from './certificate/cluster-certificate.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
 import type { SocketSlots } from '../transport/socket-slots.ts';
@@ -72,9 +74,15 @@ interface TlsListenersParts {
   readonly pipe: PipeServer;
   readonly http: HttpServer;
   readonly irc: IrcServer;
+  /** Null without a `site`. The certificate then comes from the files in `tls`. */
+  readonly siteCertificate: Pick<ClusterCertificate, 'context'> | null;
   /** The limit for concurrent handshakes, which all ports share. */
   readonly handshakes: SocketSlots;
   readonly listenHosts: (address: Address) => Promise<readonly string[]>;
+}
+
+interface Closeable {
+  close(): Promise<void>;
 }
 
 const TLS_FILES = ['tls.certFile', 'tls.keyFile'];
@@ -85,22 +93,20 @@ const TLS_FILES = ['tls.certFile', 'tls.keyFile'];
  * @throws {ConfigError} if the certificate is unusable.
  * @throws {ListenError} if a port cannot be opened.
  */
-export async function openTlsListeners(
-  parts: TlsListenersParts,
-): Promise<readonly { close(): Promise<void> }[]> {
-  const { settings, self, pipe, http, irc, handshakes, listenHosts } = parts;
+export async function openTlsListeners(parts: TlsListenersParts): Promise<readonly Closeable[]> {
+  const { settings, self, pipe, http, irc, siteCertificate, handshakes, listenHosts } = parts;
   const { clientTls, https, ircTls } = self;
   const { tls = null } = settings.inForce;
-  if (tls === null || !hasTlsPort(self)) return [];
+  if ((tls ?? siteCertificate) === null || !hasTlsPort(self)) return [];
 
-  const certificate = watchCertificate(tls, parts);
-  const listeners: TlsListener[] = [];
-  const context = (): SecureContext => certificate.context;
+  const fromFiles = tls === null ? null : watchCertificate(tls, parts);
+  const resources: Closeable[] = fromFiles === null ? [] : [fromFiles];
+  const context = (): SecureContext | null => (fromFiles ?? siteCertificate)?.context ?? null;
 
   const open = async (address: Address, handlerFor: (reach: Reach) => OnConnection): Promise<void> => {
     const hosts = await listenHosts(address);
     const onConnection = handlerFor(hosts.every(isLoopback) ? 'loopback' : 'network');
-    listeners.push(await openTlsListener({ address, listenHosts: hosts, context, handshakes, onConnection }));
+    resources.push(await openTlsListener({ address, listenHosts: hosts, context, handshakes, onConnection }));
   };
 
   try {
@@ -109,10 +115,35 @@ export async function openTlsListeners(
     // The HTTP server works out by itself who can reach it.
     if (https !== undefined) await open(https, () => (stream) => http.accept(stream));
   } catch (error) {
-    for (const part of [certificate, ...listeners]) await part.close();
+    for (const part of resources) await part.close();
     throw error;
   }
-  return [certificate, ...listeners];
+  return resources;
+}
+
+/**
+ * Opens port 80 of the `site`, for redirects and the authority's challenges.
+ * @throws {ListenError} if the port cannot be opened.
+ */
+export async function openRedirectPort(
+  { config: { site }, ownConfig, listenHosts }: RedirectParts,
+  certificate: Pick<ClusterCertificate, 'answerChallenge'>,
+  slots: SocketSlots,
+): Promise<Closeable> {
+  const { redirect, https } = ownConfig;
+  if (site === undefined || redirect === undefined || https === undefined)
+    throw new Error('a site gives every node its ports');
+
+  const url = httpsUrlOf({ host: site.name, port: https.port });
+  const answerChallenge = (token: string): string | null => certificate.answerChallenge(token);
+  return listenOnAll(redirect, await listenHosts(redirect), slots, () =>
+    createRedirectServer({ url, answerChallenge, slots }),
+  );
+}
+
+interface RedirectParts extends Pick<TlsListenersParts, 'listenHosts'> {
+  readonly config: Pick<ClusterConfig, 'site'>;
+  readonly ownConfig: NodeConfig;
 }
 
 /** Whether only this machine can reach a port, or others too. */
@@ -177,29 +208,24 @@ interface TlsListenerOptions {
   /** Port 0 picks a free port. */
   readonly address: Address;
   readonly listenHosts: readonly string[];
-  /** Called for each connection, as the certificate may have been renewed. */
-  readonly context: () => SecureContext;
+  /** Called for each connection, as the certificate may have been renewed. Null closes the connection. */
+  readonly context: () => SecureContext | null;
   readonly handshakes: SocketSlots;
   /** Called after the handshake with the decrypted stream and the underlying TCP socket. */
   readonly onConnection: (socket: TLSSocket, tcp: Socket) => void;
 }
 
 /**
- * A port for connections with TLS. It only does the handshake, and passes the connections to `onConnection`.
+ * Opens a port for TLS. It only does the handshake, and passes the connections to `onConnection`.
+ * @throws {ListenError} if the address cannot be listened on.
  */
-interface TlsListener {
-  /** The bound address, with the actual port. */
-  readonly address: Address;
-  /** Stops accepting connections. */
-  close(): Promise<void>;
-}
-
-/** @throws {ListenError} if the address cannot be listened on. */
-async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener> {
+function openTlsListener(options: TlsListenerOptions): Promise<Closeable> {
   const { address, listenHosts, context, handshakes, onConnection } = options;
-  const servers: Server[] = [];
 
   const accept = (tcp: Socket): void => {
+    const secureContext = context();
+    if (secureContext === null) return void tcp.destroy();
+
     const timer = setTimeout(() => tcp.destroy(), HANDSHAKE_TIMEOUT_MS);
     const endHandshake = (): void => {
       clearTimeout(timer);
@@ -209,7 +235,7 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     handshakes.admit(tcp);
     tcp.on('error', () => undefined).once('close', endHandshake);
 
-    const socket = new TLSSocket(tcp, { isServer: true, secureContext: context() });
+    const socket = new TLSSocket(tcp, { isServer: true, secureContext });
     // Announce the socket, so that a simulated network outage can pause it.
     channel(SECURED_SOCKET_CHANNEL).publish({ socket });
     // A failed handshake closes the connection.
@@ -224,16 +250,29 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     });
   };
 
+  return listenOnAll(address, listenHosts, handshakes, () =>
+    createServer({ allowHalfOpen: true, noDelay: true }, accept),
+  );
+}
+
+/** Opens a server on each host. Closing them also ends the connections in `slots`. */
+async function listenOnAll(
+  address: Address,
+  listenHosts: readonly string[],
+  slots: SocketSlots,
+  newServer: () => Server,
+): Promise<Closeable> {
+  const servers: Server[] = [];
   const close = async (): Promise<void> => {
     for (const server of servers) server.close();
-    handshakes.destroyAll();
+    slots.destroyAll();
   };
 
   // If the port is 0, the first host picks a free one, and the other hosts use the same.
   let { port } = address;
   try {
     for (const host of listenHosts) {
-      const server = createServer({ allowHalfOpen: true, noDelay: true }, accept);
+      const server = newServer();
       servers.push(server);
       port = await listen(server, host, port);
     }
@@ -241,7 +280,7 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     await close();
     throw new ListenError(formatAddress(address), cause);
   }
-  return { address: { host: address.host, port }, close };
+  return { close };
 }
 
 function listen(server: Server, host: string, port: number): Promise<number> {

@@ -10,7 +10,7 @@ import { WatchedFiles } from '../disk/durable-files.ts';
 import { CERTIFICATE_STILL_IN_USE } from '../base/released-phrases.ts';
 
 /** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */
-const EXPIRY_WARNING_MS = 7 * 24 * HOUR_MS;
+export const EXPIRY_WARNING_MS = 7 * 24 * HOUR_MS;
 
 interface CertificateListener {
   /** A new certificate is now in use. */
@@ -133,8 +133,9 @@ export class Certificate {
   }
 }
 
-const missingChainMessage = (certFile: string, { name }: MissingIssuer): string =>
-  `the certificate ${certFile} lacks that of its issuer, ${JSON.stringify(name)}, so some clients will reject it. Use the file with the full chain (fullchain.pem with certbot), or append the certificate of your own authority`;
+/** @param label identifies the certificate, such as by its file. */
+export const missingChainMessage = (label: string, { name }: MissingIssuer): string =>
+  `the certificate ${label} lacks that of its issuer, ${JSON.stringify(name)}, so some clients will reject it. Use the file with the full chain (fullchain.pem with certbot), or append the certificate of your own authority`;
 
 interface LoadedCertificate {
   readonly certificate: X509Certificate;

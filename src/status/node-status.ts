@@ -9,6 +9,7 @@ import type { WhenFull } from '../chat/state/when-full.ts';
 import type { FilesStatus } from './cluster-events.ts';
 import type { NightlyBackupStatus } from './nightly-backup.ts';
 import type { SwitchStatus } from './rules-switch.ts';
+import type { SiteCertificateStatus } from './site-certificate-status.ts';
 
 /** The steps for a cluster below the floor of the rules. Warnings and commands refer to them. */
 export const UPGRADE_GUIDE = 'docs/guides/upgrading.md#from-a-release-before-12';
@@ -120,6 +121,8 @@ export interface NodeStatus {
   readonly certificateEndsAt: string | null;
   /** Why clients may reject that certificate, depending on the authorities that they trust. */
   readonly certificateDoubt: string | null;
+  /** The certificate that the cluster holds. Present if the configuration has a `site`. */
+  readonly siteCertificate?: SiteCertificateStatus;
   /** Why the cluster's certificate was not renewed, as a sentence. Present once that has lasted three days. */
   readonly renewalFailure?: string;
   /**

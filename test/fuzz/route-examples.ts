@@ -171,6 +171,8 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     { json: { whenFull: 'refuse' } },
   ],
   'POST /settings': [...SHARED_SCHEMAS.keys()].map((name) => ({ json: { [name]: SETTINGS[name] ?? null } })),
+  // The node has no `site`, so it contacts no authority.
+  'POST /certificate': [{ json: { source: 'given', pem: 'text' }, refusal: /^409/ }],
   'GET /checks': [{ query: { mailTo: 'ann@example.com' } }],
   'GET /backup': [{ query: { confirm: 'later' } }],
   'POST /replay/links': [{ json: { token: TOKEN } }],

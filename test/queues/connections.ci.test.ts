@@ -57,9 +57,11 @@ const beginUpload = (): string =>
 
 /**
  * The kinds of client, by the limit that they count against. A new limit does not compile without one.
- * `peer-connections.ci.test.ts` covers the limit `peers`.
+ * `peer-connections.ci.test.ts` covers the limit `peers`, and `redirect-server.test.ts` covers `redirects`.
  */
-const KINDS: Readonly<Record<Exclude<ConnectionLimitName, 'peers'>, Readonly<Record<string, Kind>>>> = {
+const KINDS: Readonly<
+  Record<Exclude<ConnectionLimitName, 'peers' | 'redirects'>, Readonly<Record<string, Kind>>>
+> = {
   chat: {
     'idle chat clients': { port: 'client', gets: GREETING },
     'chat clients that say bye': { port: 'client', sends: 'bye\n', gets: GREETING, isEndedSoon: true },

@@ -49,7 +49,11 @@ export interface RealClusterOptions {
   readonly storage?: Readonly<Record<string, number>>;
   /** If set, the nodes also listen for TLS, with this certificate. */
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
-  /** The cluster secret. With `host` or `publicUrl`, which need one, the default is a random secret. */
+  /** The name of a `site`. The nodes then have TLS ports and a port for redirects, but no certificate yet. */
+  readonly site?: string;
+  /** Further environment variables for the nodes. */
+  readonly variables?: Readonly<Record<string, string>>;
+  /** The cluster secret. With `host`, `publicUrl` or `site`, which need one, the default is a random one. */
   readonly secret?: string;
   /** The file chooses open sign-up, which a secret would otherwise end. This omits the key. */
   readonly signUp?: 'unset';
@@ -84,7 +88,7 @@ export class RealCluster {
     folder: string,
     config: ClusterConfig,
     ports: ReservedPorts,
-    flags: readonly string[],
+    launch: { readonly flags: readonly string[]; readonly variables: Readonly<Record<string, string>> },
     nextProgram?: string,
   ) {
     this.nextProgram = nextProgram;
@@ -96,7 +100,7 @@ export class RealCluster {
       config,
       onLine: (node, line) => this.#linesOf(node).push(line),
       onExit: () => undefined,
-      flags,
+      ...launch,
       ...(nextProgram !== undefined && { program: nextProgram }),
     });
   }
@@ -111,10 +115,14 @@ export class RealCluster {
       tls,
       irc = false,
       publicUrl,
-      secret = (publicUrl ?? options.host) === undefined ? undefined : newSecret(),
+      site,
+      variables = {},
+      secret = (publicUrl ?? options.host ?? site) === undefined ? undefined : newSecret(),
     } = options;
     const reserved = new ReservedPorts();
-    const portsPerNode = PLAIN_PORTS + (tls === undefined ? 0 : TLS_PORTS) + (irc ? 1 : 0);
+    const hasTls = (tls ?? site) !== undefined;
+    const portsPerNode =
+      PLAIN_PORTS + (hasTls ? TLS_PORTS : 0) + (site === undefined ? 0 : 1) + (irc ? 1 : 0);
     const ports = await reserved.take(count * portsPerNode);
     const at = (index: number, host = '127.0.0.1'): string => `${host}:${ports[index]}`;
     const nodes = Array.from({ length: count }, (_, index) => {
@@ -125,11 +133,12 @@ export class RealCluster {
         client: at(first + 1, options.host),
         http: at(first + 2, options.host),
         publicUrl,
+        ...(site !== undefined && { redirect: at(first + PLAIN_PORTS + TLS_PORTS) }),
         ...(irc ? { irc: at(first + portsPerNode - 1) } : {}),
       };
-      return tls === undefined
-        ? plain
-        : { ...plain, clientTls: at(first + 3), https: at(first + 4), ircTls: at(first + 5) };
+      return hasTls
+        ? { ...plain, clientTls: at(first + 3), https: at(first + 4), ircTls: at(first + 5) }
+        : plain;
     });
     const folder = mkdtempSync(join(tmpdir(), 'conclave-e2e-'));
     const file = join(folder, 'cluster.config.json');
@@ -155,6 +164,7 @@ export class RealCluster {
         strangers,
         storage: log,
         tls,
+        site: site && { name: site },
         secretFile,
       }),
     );
@@ -163,7 +173,7 @@ export class RealCluster {
       ? await buildProgram(join(folder, 'program'), undefined, [withNextRules])
       : undefined;
     const flags = options.tuned ? NODE_FLAGS : SHORT_LIFE_FLAGS;
-    return new RealCluster(folder, loadConfig(file), reserved, flags, nextProgram);
+    return new RealCluster(folder, loadConfig(file), reserved, { flags, variables }, nextProgram);
   }
 
   /** Prepares a cluster, starts all nodes, and waits until they are ready and use the newest rules. */

@@ -1,8 +1,8 @@
 /*
- * Decodes the audit entries for backups and limit changes. The state machine defines no such entries, and its
- * released behavior cannot change. So each is stored as an invitation with no uses, and the operator's name
- * gets the suffix `, backup` or `, limits`, which no real name can contain. Earlier releases show the entry
- * as an invitation. The rules recognize `, backup` too (`auditClassOf`), so it must never change.
+ * Decodes the audit entries for backups, limits and the certificate. The state machine defines no such
+ * entries, and its released behavior cannot change. So each is stored as an invitation with no uses, and the
+ * operator's name gets a suffix such as `, limits`, which no real name can contain. Earlier releases show the
+ * entry as an invitation. The rules recognize `, backup` too (`auditClassOf`), so it must never change.
  *
  *     stored:  by "ann, limits"   what "invite"   note "no invitation: CHANGES"
  *     shown:   by "ann"           what "limits"   note "CHANGES"
@@ -10,7 +10,7 @@
 
 import type { AuditEntry } from '../state/people.ts';
 
-const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
+const SUFFIXED_OPERATOR = /^(.*), (backup|limits|certificate)$/s;
 export const NOTE_PREFIX = 'no invitation: ';
 
 /** The audit log's name for a node that switches a chat to the safe defaults (`node/safe-defaults.ts`). */
@@ -20,7 +20,7 @@ export const SAFE_DEFAULTS = 'safe defaults';
 export const isBookkeeping = ({ by, what }: AuditEntry): boolean =>
   by === SAFE_DEFAULTS && what === 'settings';
 
-export type EncodedAction = 'backup' | 'limits';
+export type EncodedAction = 'backup' | 'limits' | 'certificate';
 type ShownAction =
   AuditEntry['what'] | EncodedAction | 'sign-up' | 'invite-guest' | 'user-group-add' | 'user-group-remove';
 
@@ -36,6 +36,6 @@ export function shownAuditEntry(
   const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
   if (entry.what !== 'invite' || by === undefined) return entry;
 
-  const note = action === 'limits' ? entry.note.slice(NOTE_PREFIX.length) : '';
+  const note = action === 'backup' ? '' : entry.note.slice(NOTE_PREFIX.length);
   return { ...entry, by, what: action as EncodedAction, subject: 'the whole chat', note };
 }

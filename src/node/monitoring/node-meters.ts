@@ -59,6 +59,7 @@ interface Servers {
   readonly irc: IrcServer;
   readonly ircPeers: OtherNodes;
   readonly tlsHandshakes: SocketSlots;
+  readonly redirects: SocketSlots;
 }
 
 /** Reads all meters of a node. Each comment says what the meter holds, and what happens at its bound. */
@@ -128,6 +129,8 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
     'event-websockets': http.eventSockets,
     // The connections to a TLS port, until their handshake has ended.
     'tls-handshakes': servers.tlsHandshakes.meter,
+    // The connections to port 80 of a `site`.
+    redirects: servers.redirects.meter,
     // The connections to the peer port: unidentified ones, those of Raft, and those for files and messages.
     'peer-handshakes': peers.handshakes,
     peers: peers.admitted,

@@ -83,6 +83,12 @@ export class Alarms {
     else this.#raise('history', problem);
   }
 
+  /** Sets the problem with the cluster's certificate, or with saving it. Null clears it. */
+  setCertificateAlarm(subject: 'certificate' | 'certificate file', problem: string | null): void {
+    if (problem === null) this.#clear(subject, `the warning about the ${subject} no longer applies`);
+    else this.#raise(subject, problem);
+  }
+
   /** Updates the warnings about clients. Call it periodically. */
   setClientAlarms(hasProblem: (problem: Problem) => boolean): void {
     for (const problem of Object.keys(CLIENT_WARNINGS) as Problem[]) {

@@ -10,6 +10,7 @@ import type * as Oidc from 'openid-client';
 import { HOUR_MS } from '../../base/units.ts';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
 import { OutgoingHttps, loadHttpsLibrary } from '../outgoing/outgoing-https.ts';
+import { readLimited } from '../outgoing/read-limited.ts';
 import {
   addressWarning,
   describeClaim,
@@ -524,9 +525,6 @@ function asProviderError(error: unknown): ProviderError {
   });
 }
 
-/** The limit for a response. Discovery documents and claims take a few kilobytes. */
-const MAX_RESPONSE_BYTES = 64 * 1_024;
-
 /**
  * Creates the fetch function for a provider. It uses only HTTPS, follows no redirects, and limits the size of
  * responses. With `reads` set to `headers`, it discards the body.
@@ -556,19 +554,3 @@ const providerFetch =
       throw failure(`responded with status ${status}`, error);
     }
   };
-
-/** Reads a response's body. Returns a text if that fails, which continues a sentence about the host. */
-async function readLimited(body: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer> | string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  try {
-    for await (const chunk of body) {
-      bytes += chunk.length;
-      if (bytes > MAX_RESPONSE_BYTES) return 'sent a response that is too large';
-      chunks.push(chunk);
-    }
-  } catch (error) {
-    return `cannot be read: ${(error as Error).message}`;
-  }
-  return Buffer.concat(chunks);
-}

@@ -474,6 +474,7 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   post('/upgrade/hold', {}),
   ['DELETE /upgrade/hold', request((attempt) => attempt.http('DELETE', '/upgrade/hold'))],
   ['POST /snapshot', request(({ http }) => untilDone(() => http('POST', '/snapshot', {})), SNAPSHOT_DONE)],
+  post('/certificate', { source: 'given', pem: '-----BEGIN CERTIFICATE-----'.repeat(4_000) }, /^\d/),
   post('/registration', { registration: 'open' }),
   post('/invitations', {}),
   // These nearly reach `MAX_RECIPIENT_CHARACTERS`. Every later ban and new address searches them.

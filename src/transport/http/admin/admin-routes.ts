@@ -25,6 +25,7 @@ import { OUTCOME_UNKNOWN, send, type AdminReply } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
 import { addBackupRoute } from './backup-routes.ts';
+import { addCertificateRoute } from './certificate-route.ts';
 import { addDryRunRoute } from './dry-run-route.ts';
 import { addHoldRoutes } from './hold-routes.ts';
 import { addImportRoutes } from './import-routes.ts';
@@ -88,6 +89,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addLimitsRoutes(app, source);
   addSettingsRoutes(app, source);
   addBackupRoute(app, source);
+  addCertificateRoute(app, source);
   addReplayRoutes(app, source);
   addPeopleRoutes(app, source.people, source);
   addMessageRoutes(app, source);

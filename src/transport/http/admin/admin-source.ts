@@ -16,6 +16,8 @@ import type { ConversationViews } from '../../../chat/views/conversation-views.t
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { Usage } from '../../../chat/views/limit-usage.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
+import type { AdminReply } from './admin-replies.ts';
+import type { SourceRequest } from './certificate-route.ts';
 import type { ImportSource } from './import-routes.ts';
 import type { InvitationServices } from '../../mail/team-invitations.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
@@ -85,6 +87,8 @@ export interface AdminSource {
   signInAdvice?(): readonly string[];
   /** Whether a linearizable read succeeds within the timeout, for which a majority must respond. */
   isCurrentWithin(ms: number): Promise<boolean>;
+  /** The certificate that the cluster holds. Undefined without a `site`. */
+  readonly certificate?: { chooseSource(request: SourceRequest): Promise<AdminReply> } | undefined;
   /** Accounts and registration. */
   readonly people: PeopleSource;
   readonly imports: ImportSource;

@@ -1,4 +1,4 @@
-/* Builds the audit entries for backups and limit changes. `chat/views/audit-entries.ts` has their format. */
+/* Builds the audit entries that the rules do not define. `chat/views/audit-entries.ts` has their format. */
 
 import { randomBytes } from 'node:crypto';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
@@ -31,3 +31,7 @@ export const backupAuditEntry = (operator: string): AuditNote =>
 /** The entry for a change of limits. @param changes such as `historyDays=30`. */
 export const limitsAuditEntry = (operator: string, changes: string): AuditNote =>
   encodeAsInvitation(operator, 'limits', changes);
+
+/** The entry for a choice of the certificate's source. @param choice such as `given`. */
+export const certificateAuditEntry = (operator: string, choice: string): AuditNote =>
+  encodeAsInvitation(operator, 'certificate', choice);

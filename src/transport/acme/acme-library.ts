@@ -1,0 +1,92 @@
+/*
+ * The only file that imports acme-client, and is itself loaded only for an order. The library would make its
+ * requests with axios. This file sends them through `OutgoingHttps` instead, and limits their time and size.
+ */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { getCACertificates } from 'node:tls';
+import acme from 'acme-client';
+import { OutgoingHttps } from '../outgoing/outgoing-https.ts';
+import { readLimited } from '../outgoing/read-limited.ts';
+import { OrderError, Problem } from './order-failure.ts';
+
+const REQUEST_TIMEOUT_MS = 20_000;
+
+export interface Authority {
+  /** The URL of its directory. */
+  readonly directory: string;
+  /** Ends all requests. */
+  readonly signal: AbortSignal;
+  readonly nowMs: () => number;
+}
+
+interface Session extends Authority {
+  readonly https: OutgoingHttps;
+}
+
+/** The library has one adapter for the process, so each request finds its order here. */
+const sessions = new AsyncLocalStorage<Session>();
+
+acme.axios.defaults.adapter = async (config) => {
+  const session = sessions.getStore();
+  if (session === undefined) throw new Error('an ACME request was made outside withAuthority');
+
+  const body = typeof config.data === 'string' ? config.data : undefined;
+  return { ...(await send(session, new URL(config.url ?? ''), body)), statusText: '', config };
+};
+
+/** Lends the library to `work`. Its requests reject with an `OrderError`, and are not repeated. */
+export function withAuthority<Result>(
+  authority: Authority,
+  work: (library: typeof acme) => Promise<Result>,
+): Promise<Result> {
+  // An organization's own authority is usually known only to the system.
+  const ca = [...new Set([...getCACertificates('default'), ...getCACertificates('system')])].join('\n');
+  const https = new OutgoingHttps({ connectTimeoutMs: REQUEST_TIMEOUT_MS, ca });
+  return sessions.run({ ...authority, https }, () => work(acme));
+}
+
+async function send(session: Session, url: URL, body: string | undefined) {
+  const response = await session.https.request(url, {
+    // The operator has named only the directory. Any other host comes from the authority's responses.
+    reach: url.origin === new URL(session.directory).origin ? 'any' : 'private-if-direct',
+    // A nonce may be fetched by GET too (RFC 8555 §7.2). After HEAD, undici would close the connection.
+    method: body === undefined ? 'GET' : 'POST',
+    headers: {
+      'user-agent': 'conclave',
+      ...(body !== undefined && { 'content-type': 'application/jose+json' }),
+    },
+    body,
+    signal: AbortSignal.any([session.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
+  });
+  if (response.kind !== 'answered') throw new OrderError(`${url.host} cannot be reached: ${response.cause}`);
+
+  const content = await readLimited(response.body);
+  if (typeof content === 'string') throw new OrderError(`${url.host} ${content}`);
+
+  // The library repeats a request whose nonce was refused, a few times.
+  const { status, headers } = response;
+  const data = content.toString();
+  const { type, detail } = Problem.parse(parseJsonOrNull(data));
+  if (status < 300 || type === 'badNonce') return { status, headers: { ...headers }, data };
+
+  throw new OrderError(`${url.host} answered with status ${status}${detail && ` (${detail})`}`, {
+    type,
+    cause: type === 'caa' || type === 'dns' ? 'dns' : 'authority',
+    retryAfterMs: parseRetryAfter(headers['retry-after'] ?? '', session.nowMs()),
+  });
+}
+
+/** The header has seconds or a date. Returns 0 if it has neither. */
+function parseRetryAfter(header: string, nowMs: number): number {
+  const waitMs = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - nowMs;
+  return waitMs > 0 ? waitMs : 0;
+}
+
+function parseJsonOrNull(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
