@@ -1,6 +1,6 @@
 /* Locates Conclave's installation folder, and resolves the path of the data folder. */
 
-import { existsSync, readdirSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { homedir } from 'node:os';
@@ -121,3 +121,7 @@ function hasNodeData(folder: string): boolean {
     return false;
   }
 }
+
+/** The version of this program, such as `1.2.0`. */
+export const ownVersion = (): string =>
+  (JSON.parse(readFileSync(programFile('package.json'), 'utf8')) as { version: string }).version;

@@ -11,6 +11,9 @@ import type { NodeConfig } from './cluster-config.ts';
 
 export const SITE_PORTS = { redirect: 80, https: 443, clientTls: 6696, ircTls: 6697 } as const;
 
+/** The systemd template that runs keepalived. Its instance is the floating address. */
+export const ADDRESS_UNIT = 'conclave-address@';
+
 const nameError = 'must be a host name in lower case, such as chat.example.com';
 const addressError = 'must be an IP address, such as 192.0.2.10';
 

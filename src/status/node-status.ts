@@ -129,6 +129,12 @@ export interface NodeStatus {
    * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.
    */
   readonly openFiles: { readonly limit: number | null; readonly clients: number };
+  /** Present if the site has a floating address. `isChecked` means that this machine's keepalived runs. */
+  readonly floatingAddress?: {
+    readonly address: string;
+    readonly isHeld: boolean;
+    readonly isChecked: boolean;
+  };
   /** Advice for operators that is no warning, such as how to undo the switch to a safe default. */
   readonly notices?: readonly string[];
   /** Present while no operator has turned push notifications on or off. */

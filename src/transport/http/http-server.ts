@@ -71,6 +71,8 @@ export interface HttpServerOptions {
   /** Additional IP addresses whose connections are passed to `accept`. */
   readonly extraHosts?: readonly string[];
   readonly source: StatusSource;
+  /** Why a node that is ready should leave its users to another; null if it should not. */
+  readonly reasonToStepBack?: (asker: 'keepalived' | 'proxy') => Promise<string | null>;
   readonly admin: AdminSource;
   /** Gets the exceptions of requests. By default, they are only counted. */
   readonly exceptions?: RequestExceptions;
@@ -412,11 +414,8 @@ function addNotFoundHandler(app: FastifyInstance): void {
 }
 
 /** Adds `/status`, the health checks, and the routes for Prometheus. */
-function addMonitoringRoutes(
-  app: FastifyInstance,
-  { source, metrics }: HttpAppOptions,
-  guard: AdminGuard,
-): void {
+function addMonitoringRoutes(app: FastifyInstance, options: HttpAppOptions, guard: AdminGuard): void {
+  const { source, metrics } = options;
   app.get('/status', admits('anyone'), (request) => {
     const status = source.status();
     // `stateHash` covers all messages. By comparing it before and after a message, an untrusted caller could
@@ -426,14 +425,31 @@ function addMonitoringRoutes(
 
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));
   app.get('/readyz', admits('anyone'), async (request, reply) => {
-    // A proxy that acts on a single failed check would otherwise give up all nodes in each election.
-    const { election } = request.query as { readonly election?: unknown };
-    const readiness = source.ready(election === 'ok' ? election : undefined);
+    const readiness = await readinessFor(request.query as ReadyQuery, options);
     await reply.code(readiness.ready ? 200 : 503).send(readiness);
   });
 
   if (metrics !== undefined) addMetricsRoute(app, metrics);
   addTargetsRoute(app, source);
+}
+
+interface ReadyQuery {
+  /** `ok` from a proxy. It acts on one failed check, and would otherwise give up all nodes in an election. */
+  readonly election?: unknown;
+  /** `address` from keepalived. */
+  readonly for?: unknown;
+}
+
+async function readinessFor(
+  query: ReadyQuery,
+  { source, reasonToStepBack }: HttpAppOptions,
+): Promise<ReturnType<StatusSource['ready']>> {
+  const election = query.election === 'ok' ? 'ok' : undefined;
+  const asker = query.for === 'address' ? 'keepalived' : election && 'proxy';
+
+  const why = asker === undefined ? null : ((await reasonToStepBack?.(asker)) ?? null);
+  const readiness = source.ready(election);
+  return readiness.ready && why !== null ? { ready: false, why } : readiness;
 }
 
 /** Adds the routes of each optional service that the options have. */
