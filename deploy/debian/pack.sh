@@ -105,7 +105,7 @@ sed -i 1d "$lib/bin/conclave.js"
 # The command and the units are those of an installation with npm, at another place.
 place() { sed 's#/usr/bin/node /opt/conclave/node_modules/conclave/#/usr/lib/conclave/node /usr/lib/conclave/#' "$here/../$1"; }
 place conclave > "$root/usr/bin/conclave"
-for unit in conclave@.service conclave-backup.service conclave-backup.timer; do
+for unit in conclave@.service conclave-address@.service conclave-backup.service conclave-backup.timer; do
   place $unit > "$root/usr/lib/systemd/system/$unit"
 done
 echo 'u conclave - "Conclave chat" /var/lib/conclave' > "$root/usr/lib/sysusers.d/conclave.conf"

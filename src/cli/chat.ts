@@ -2,6 +2,7 @@ import type { ClientNode } from '../client/client-types.ts';
 import { parseNodeList } from '../client/nodes.ts';
 import { interactiveChat, pipedChat } from '../client/terminal/terminal-chat.ts';
 import { dialAddress } from '../config/address.ts';
+import { SITE_PORTS } from '../config/site.ts';
 import { CliError, EXIT, coloursFor, withoutColours } from './output.ts';
 import { configToRun } from './node/preflight.ts';
 
@@ -43,7 +44,11 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
 
 function nodesToConnectTo(options: ChatOptions): readonly ClientNode[] {
   if (options.nodes === undefined || options.nodes.length === 0) {
-    const { nodes } = configToRun(options, process.cwd());
+    const { nodes, site } = configToRun(options, process.cwd());
+    // Any node may answer at the site's address, so that is listed once.
+    if (site !== undefined && nodes.every(({ clientTls }) => clientTls?.listensEverywhere))
+      return [{ id: site.name, host: site.name, port: SITE_PORTS.clientTls, secure: 'tls' }];
+
     // Use TLS if all nodes offer it.
     const tlsNodes = nodes.flatMap(({ id, clientTls }): ClientNode[] =>
       clientTls === undefined ? [] : [{ id, ...dialAddress(clientTls), secure: 'tls' }],

@@ -3,19 +3,20 @@
  * declared for Commander. Each action imports the code that implements it, and passes the result to `finish`.
  */
 
-import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
 import { offeredCommands } from '../chat/operator/offered-commands.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
 import { NEWEST } from '../chat/version-table.ts';
-import { programFile } from '../config/folders.ts';
+import { ownVersion } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { UpgradeOptions } from './admin/change-cluster.ts';
 import type { LimitsOptions } from './admin/limits.ts';
 import type { ClusterOptions } from './api/query-cluster.ts';
 import type { BenchOptions } from './local/bench.ts';
 import type { DoctorOptions } from './diagnose/doctor.ts';
+import type { AddressOptions } from './https/address-command.ts';
+import type { HttpsCommandOptions } from './https/https-command.ts';
 import type { InitOptions } from './setup/init.ts';
 import type { SecretOptions } from './admin/keys.ts';
 import type { JoinOptions } from './setup/join.ts';
@@ -40,7 +41,7 @@ import {
 const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Get started:': ['up', 'init', 'demo', 'chat'],
   'Users and rooms:': ['users', 'invitations', 'rooms', 'messages', 'webhooks', 'audit'],
-  'Configuration:': ['settings', 'limits', 'sso', 'email', 'push', 'secret', 'keys'],
+  'Configuration:': ['https', 'settings', 'limits', 'sso', 'email', 'push', 'secret', 'keys'],
   'Nodes:': ['node', 'members', 'join', 'restart', 'transfer', 'upgrade', 'snapshot'],
   'Data:': ['backup', 'restore', 'recover', 'import', 'export'],
   'Diagnosis:': ['status', 'doctor', 'replay', 'bench'],
@@ -76,6 +77,7 @@ export function buildProgram(
   addDiagnosisCommands(program, finish);
   addMembers(program, finish);
   addMachineCommands(program, finish);
+  addHttpsCommands(program, finish);
   addClusterCommands(program, finish);
   addBackupCommands(program, finish);
   addImportExport(program, finish);
@@ -403,17 +405,56 @@ function addMachineCommands(program: Command, finish: Finish): void {
     );
 }
 
+const withHttpsOptions = (command: Command): Command =>
+  command
+    .option('--name <host>', "the chat's host name, under which it gets HTTPS")
+    .option('--address <ip>', "an unused address in the machines' subnet, which moves to one that works")
+    .option('--accept-terms', "order the certificate from Let's Encrypt, and accept its terms")
+    .option('--acme-directory <url>', "with --accept-terms: another authority than Let's Encrypt")
+    .option('--proxy <subnets>', 'trust a balancer there, which holds the certificate (comma-separated)');
+
+/** Adds `https`, and the two commands that it runs on each machine. */
+function addHttpsCommands(program: Command, finish: Finish): void {
+  withHttpsOptions(program.command('https'))
+    .description('give a running cluster HTTPS with failover; without --name, replace its certificate')
+    .option('--cert <file>', 'your own certificate chain (PEM), which the nodes pass to each other')
+    .option('--key <file>', "the certificate's private key")
+    .option('--yes', 'continue although a URL or TLS address of the chat changes')
+    .option(...CONFIG_OPTION)
+    .action(async (options: HttpsCommandOptions) =>
+      finish((await import('./https/https-command.ts')).httpsCommand(options)),
+    );
+
+  program
+    .command('address <ip>', { hidden: true })
+    .description('run keepalived for the floating address; only conclave-address@.service runs this')
+    .requiredOption('--folder <folder>', "where to write keepalived's files")
+    .option(...CONFIG_OPTION)
+    .action(async (ip: string, options: AddressOptions) =>
+      finish((await import('./https/address-command.ts')).addressCommand(ip, options)),
+    );
+
+  program
+    .command('check-machine <json>', { hidden: true })
+    .description('examine this machine; only init and https run this')
+    .action(async (json: string) =>
+      finish((await import('./setup/machine-check.ts')).checkMachineCommand(json)),
+    );
+}
+
 /** Adds the commands about the cluster's secret and its operators' keys: `init`, `secret` and `keys`. */
 function addKeysCommands(program: Command, finish: Finish): void {
-  program
-    .command('init')
+  withHttpsOptions(program.command('init'))
     .description('create the configuration and secret for a new cluster on one or more machines')
     .argument('[hosts...]', 'the address or host name of each machine')
-    .option('--cert <file>', 'path of the TLS certificate (PEM) on every machine; enables TLS for clients')
-    .option('--key <file>', "path of the certificate's private key")
+    .option('--cert <file>', 'your own certificate chain (PEM); without --name, its path on every machine')
+    .option('--key <file>', "the certificate's private key")
     .option('--data <folder>', 'data folder on every machine (default: ./data)')
     .option('--invite-only', 'no effect, because sign-up needs an invitation by default')
-    .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
+    .option(
+      '--start',
+      'check the machines with ssh, copy both files, and start all nodes; run it again to resume',
+    )
     .action(async (hosts: string[], options: InitOptions) =>
       finish((await import('./setup/init.ts')).initCommand(hosts, options)),
     );
@@ -480,8 +521,4 @@ function addKeysCommands(program: Command, finish: Finish): void {
         : (await loadKeysModule()).revokeKey;
       return finish(revoke(name, options));
     });
-}
-
-function ownVersion(): string {
-  return (JSON.parse(readFileSync(programFile('package.json'), 'utf8')) as { version: string }).version;
 }

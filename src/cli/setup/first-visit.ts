@@ -1,11 +1,17 @@
-/* What `conclave init` prints about reaching the new chat, and about signing up there. */
+/* What `conclave init` and `conclave https` print about reaching the new chat, and about signing up there. */
 
 import { formatAddress } from '../../config/address.ts';
-import type { NodeConfig } from '../../config/cluster-config.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { isLoopback, isLoopbackHost } from '../../config/ip-address.ts';
 import { FIRST_INVITATION } from '../../chat/state/first-invitation.ts';
 import { invitationUrl } from '../../chat/text/invitation-link.ts';
 import { hostsToListenOn } from '../../node/listeners.ts';
+import { derive } from '../../secrets/cluster-keys.ts';
+import { readSecretFile } from '../../secrets/secret-file.ts';
+import { invitationKeyOf } from '../../transport/pipe/secret-hashes.ts';
+import { readAsOperator } from '../admin/people.ts';
+
+export const DOCTOR_STEP = { text: 'To see what is still to set up:', command: 'npx --no conclave doctor' };
 
 const siteOf = ({ http, https }: NodeConfig): string =>
   https === undefined ? `http://${formatAddress(http)}` : `https://${formatAddress(https)}`;
@@ -13,11 +19,35 @@ const siteOf = ({ http, https }: NodeConfig): string =>
 /** The URL of the first node's chat page, without a slash at its end. */
 export const firstSite = (nodes: readonly NodeConfig[]): string => nodes.slice(0, 1).map(siteOf).join('');
 
+/**
+ * The code follows from the secret, so that a resumed command prints the same link. Other users of the machine
+ * can read its hash, so it is too long to be guessed from that.
+ */
+export const firstInvitationCode = (secret: string): string =>
+  derive(secret, 'first invitation').subarray(0, 16).toString('hex');
+
 /** A text, and the first invitation's link. */
-export function signUpStep(nodes: readonly NodeConfig[], code: string): readonly [string, string] {
+export function signUpStep(url: string, code: string): readonly [string, string] {
   return [
-    `Create your account with this invitation. It works once, within ${FIRST_INVITATION.days} days, and is not shown again:`,
-    invitationUrl(firstSite(nodes), { code }),
+    `Create the administrator's account with this link. It works once, within ${FIRST_INVITATION.days} days:`,
+    invitationUrl(url, { code }),
+  ];
+}
+
+/** The last lines for a running chat. They have the first invitation's link for as long as that works. */
+export async function closingLines(config: ClusterConfig, url: string): Promise<readonly string[]> {
+  const { file, secretFile, firstInvitationHash } = config;
+  const codes = secretFile ? readSecretFile(secretFile).secrets.map(firstInvitationCode) : [];
+  const code = codes.find((it) => invitationKeyOf(it) === firstInvitationHash);
+
+  type Listed = { readonly invitations: readonly { readonly note: string }[] };
+  const { invitations } = await readAsOperator<Listed>({ config: file }, '/invitations');
+  const isOpen = invitations.some(({ note }) => note === FIRST_INVITATION.note);
+
+  return [
+    `${DOCTOR_STEP.text} ${DOCTOR_STEP.command}`,
+    '',
+    ...(code !== undefined && isOpen ? signUpStep(url, code) : [`To chat, open ${url}/`]),
   ];
 }
 

@@ -1,50 +1,56 @@
 /*
  * `conclave init` prepares a new cluster with one node on each of several machines. It writes the
  * configuration and the secret, and prints the commands that copy them and start the nodes. With `--start`,
- * it runs those commands itself, through ssh and systemd.
+ * it checks the machines first, and `start-cluster.ts` does the rest.
  */
 
-import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { isIP } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, formatHost, correctedAddress, parseAddress } from '../../config/address.ts';
+import { formatAddress, formatHost } from '../../config/address.ts';
+import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
 import { programFile } from '../../config/folders.ts';
 import { resolveConfig } from '../../config/load-config.ts';
+import { withoutSitePorts, type Site } from '../../config/site.ts';
 import { IDENTITY_FILE } from '../../disk/disk.ts';
 import { adoptPath, makeFolder } from '../../disk/durable-files.ts';
 import { grownMarkerOf } from '../../node/lone-founder.ts';
-import { SECRET_FILE_NAME, writeSecretFile } from '../../secrets/secret-file.ts';
+import { SECRET_FILE_NAME, readSecretFile, writeSecretFile } from '../../secrets/secret-file.ts';
 import { newSecret } from '../../secrets/cluster-keys.ts';
-import { queryCluster } from '../api/query-cluster.ts';
 import { invitationKeyOf } from '../../transport/pipe/secret-hashes.ts';
-import { fetchWaysIn } from '../diagnose/exposure.ts';
-import { firstSite, loopbackAdvice, signUpStep } from './first-visit.ts';
-import { NIGHTLY_COMMANDS, NIGHTLY_NOTE, startNightlyBackupsOn } from './nightly-timer.ts';
-import { requireUnit, ssh } from './system.ts';
-import { judgeCluster } from '../diagnose/cluster-health.ts';
+import {
+  NEEDS_CERTIFICATE,
+  planHttps,
+  siteOf,
+  type HttpsOptions,
+  type HttpsPlan,
+} from '../https/https-plan.ts';
+import { checkMachines, type Machine } from './check-machines.ts';
+import { checkedHost } from './checked-host.ts';
+import { DOCTOR_STEP, firstInvitationCode, firstSite, loopbackAdvice, signUpStep } from './first-visit.ts';
+import { NIGHTLY_COMMANDS, NIGHTLY_NOTE } from './nightly-timer.ts';
+import { startCluster } from './start-cluster.ts';
+import { requireUnit, resumable, ssh } from './system.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { CliError, EXIT, printError, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
+import { CliError, EXIT, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
 import { copyCommands, formatSteps } from '../admin/keys.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';
 import { clusterJsonSchema } from '../../config/cluster-schema.ts';
 
-export interface InitOptions {
+/** Without `name`, `cert` and `key` are paths on every machine, and give each node TLS ports of its own. */
+export interface InitOptions extends HttpsOptions {
   /** Where the nodes store data, on every machine. */
   readonly data?: string;
-  /**
-   * The path of the TLS certificate, which is the same on every machine. With `key`, it enables TLS for
-   * clients.
-   */
-  readonly cert?: string;
-  readonly key?: string;
   /** Runs the commands instead of printing them. */
   readonly start?: boolean;
+}
+
+/** What the configuration gets besides its hosts. */
+interface ConfigOptions extends Pick<InitOptions, 'data' | 'cert' | 'key'> {
+  readonly site?: Site | undefined;
 }
 
 const CONFIG_FILE = 'cluster.config.json';
@@ -53,56 +59,87 @@ const INVITE_ONLY = '--invite-only';
 const SUBFOLDER = 'cluster';
 const NIGHTLY_STEP = 'Turn on nightly backups on each machine:';
 
-/** What to do once the cluster runs. */
-const LATER_STEPS: readonly (readonly [text: string, command: string])[] = [
-  ['Once you have an account, make it an administrator:', 'npx --no conclave users grant-admin NAME'],
-  [
-    'Once the page has HTTPS, turn on push notifications for phones:',
-    'npx --no conclave push on --contact you@example.com',
-  ],
-];
-
 /**
  * `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next
  * steps.
  */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
-  if (options.start === true) requireUnit('--start', 'Run init without --start.');
+  const { start = false } = options;
+  if (start) requireUnit('--start', 'Run init without --start.');
 
   const folder = folderFor(options);
-  const isCurrentFolder = folder === process.cwd();
   const configFile = join(folder, CONFIG_FILE);
   const secretFile = join(folder, SECRET_FILE_NAME);
-  for (const file of [configFile, secretFile])
-    if (existsSync(file))
-      throw new CliError(
-        `${file} already exists. For a new cluster, move it away or run init in another folder.`,
-      );
+  const files = [configFile, secretFile];
+
+  // With `--start`, both files may be those of an interrupted run.
+  const existing = files.find((file) => existsSync(file));
+  const isResumed = start && files.every((file) => existsSync(file));
+  if (existing !== undefined && !isResumed) throw existsError(existing);
 
   const machines = hosts.length > 0 ? hosts : await askForHosts();
-  // Other users of the machine can read the code's hash, so the code is too long to be guessed from it.
-  const invitationCode = randomBytes(16).toString('hex');
+  const plan = httpsPlanOf(options, machines);
+  const [secret = newSecret()] = isResumed ? readSecretFile(secretFile).secrets : [];
+  const invitationCode = firstInvitationCode(secret);
 
-  const config = configFor(machines, isCurrentFolder ? options : withFullPaths(options), invitationCode);
-  const text = `${JSON.stringify(config, null, 2)}\n`;
   // Validate before anything is written.
-  const { nodes } = resolveConfig(text, configFile);
-  if (options.start === true) checkMachines(nodes, [configFile, secretFile]);
+  const paths = folder === process.cwd() ? options : withFullPaths(options);
+  const configOptions =
+    plan === null ? paths : { ...(paths.data && { data: paths.data }), site: siteOf(plan) };
+  const text = `${JSON.stringify(configFor(machines, configOptions, invitationCode), null, 2)}\n`;
+  if (isResumed && readFileSync(configFile, 'utf8') !== text) throw existsError(configFile);
+  const config = resolveConfig(text, configFile);
+  const { nodes } = config;
 
+  if (start) {
+    await checkMachines(nodes.map(withOwnAddresses), plan, isResumed ? config.site : undefined);
+    for (const { peer } of nodes) refuseOtherFiles(peer.host, files);
+  }
+  if (!isResumed) writeFiles({ folder, configFile, secretFile }, text, secret);
+
+  const advice = [...nodeCountAdvice(nodes.length), ...(await loopbackAdvice(nodes, configFile))];
+  if (start) return resumable(() => startCluster(config, files, plan, advice));
+
+  printNextSteps({ nodes, folder, configFile, secretFile, invitationCode, advice }, options);
+  return EXIT.ok;
+}
+
+const existsError = (file: string): CliError =>
+  new CliError(
+    `${file} already exists. For a new cluster, move it away or run init in another folder. To change the chat's name, use: npx --no conclave https`,
+  );
+
+/** Returns null if the options ask for no HTTPS under one name. @throws {CliError} */
+function httpsPlanOf(options: InitOptions, hosts: readonly string[]): HttpsPlan | null {
+  const { name, address, acceptTerms, acmeDirectory, proxy } = options;
+  if (name === undefined) {
+    if ((address ?? acceptTerms ?? acmeDirectory ?? proxy) === undefined) return null;
+    throw new CliError("add the chat's host name, such as --name chat.example.com.");
+  }
+  if (options.start !== true) throw new CliError('--name needs --start.');
+
+  const plan = planHttps({ ...options, name }, hosts.map(checkedHost));
+  if (plan.kind === 'site' && plan.certificate === null) throw new CliError(NEEDS_CERTIFICATE);
+  return plan;
+}
+
+function withOwnAddresses(node: NodeConfig): Machine {
+  const own = withoutSitePorts(node);
+  return { peer: node.peer, http: node.http, listens: ENDPOINTS.flatMap((endpoint) => own[endpoint] ?? []) };
+}
+
+function writeFiles(
+  { folder, configFile, secretFile }: Pick<CreatedFiles, 'folder' | 'configFile' | 'secretFile'>,
+  text: string,
+  secret: string,
+): void {
   makeFolder(folder);
-  writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
+  writeSecretFile(secretFile, { secrets: [secret], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
 
   // An earlier cluster's marker would make the new node wait for nodes that don't have its secret.
   rmSync(grownMarkerOf(configFile), { force: true });
-
-  const advice = [...nodeCountAdvice(nodes.length), ...(await loopbackAdvice(nodes, configFile))];
-  const created = { nodes, folder, configFile, secretFile, invitationCode, advice };
-  if (options.start === true) return startAll(created);
-
-  printNextSteps(created, options);
-  return EXIT.ok;
 }
 
 /** What `init` has written. */
@@ -131,7 +168,7 @@ function printNextSteps(
 
   const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
   const toCopy = folder === process.cwd() ? [configFile, secretFile] : [folder];
-  const [signUpText, signUpLine] = signUpStep(nodes, invitationCode);
+  const [signUpText, signUpLine] = signUpStep(firstSite(nodes), invitationCode);
   const steps = formatSteps([
     [`${installStep} Then copy both files to them:`, copyCommands(nodes, toCopy)],
     ...(cert === undefined || key === undefined ? [] : [certificateStep(cert, key)]),
@@ -139,7 +176,7 @@ function printNextSteps(
     ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
     ...(unit === null ? [] : [[NIGHTLY_STEP, NIGHTLY_COMMANDS] as const]),
     [signUpText, [signUpLine]],
-    ...LATER_STEPS.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
+    [DOCTOR_STEP.text, [inClusterFolder(DOCTOR_STEP.command)]],
   ]);
 
   const shown = (file: string): string => shellPath(file, process.cwd());
@@ -180,80 +217,19 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   return Object.fromEntries(given);
 }
 
-/**
- * Checks that the other machines are reachable, have Conclave, and have no cluster files that copying would
- * overwrite. @throws {CliError}
- */
-function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
-  // Prints the path of `conclave` and of each file that exists. It ends in `true`, so only ssh can fail.
-  const probeCommand = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
-  for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
-    const outputLines = ssh(host, probeCommand)?.split('\n');
-    if (outputLines === undefined)
-      throw new CliError(`cannot log in to ${host} with ssh. Fix that, or run init without --start.`);
-    const existing = files.find((file) => outputLines.includes(file));
-    if (existing !== undefined)
-      throw new CliError(`${existing} already exists on ${host}. For a new cluster, move it away.`);
-    if (!outputLines.some((line) => line.endsWith('/conclave')))
-      throw new CliError(`Conclave is not installed on ${host}. Install it, then run this again.`);
-  }
-}
+/** @throws {CliError} if copying would overwrite a file on another machine that differs from this one's. */
+function refuseOtherFiles(host: string, files: readonly string[]): void {
+  if (isThisMachine(host)) return;
 
-const STARTUP_TIMEOUT_MS = 60_000;
-const POLL_EVERY_MS = 200;
+  // Prints a line for each file that exists. It ends in `true`, so only ssh can fail.
+  const output = ssh(host, `sha256sum ${files.map(shellQuote).join(' ')} 2> /dev/null; true`);
+  if (output === null) throw new CliError(`cannot log in to ${host} with ssh. Let root log in with a key.`);
 
-/** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
-async function startAll({
-  nodes,
-  configFile,
-  secretFile,
-  invitationCode,
-  advice,
-}: CreatedFiles): Promise<number> {
-  const starts = nodes.map(
-    ({ id, peer: { host } }) =>
-      `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
-  );
-
-  // The steps are also printed after a failure, because the invitation's code would be lost otherwise.
-  const laterSteps = [signUpStep(nodes, invitationCode), ...LATER_STEPS].map((step) => step.join(' '));
-  const stepsAfterFailure = [`${NIGHTLY_STEP} ${NIGHTLY_COMMANDS.join(' && ')}`, ...laterSteps];
-
-  const commands = [...copyCommands(nodes, [configFile, secretFile]), ...starts];
-  for (const [index, command] of commands.entries()) {
-    printLines(command);
-    if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
-      throw new CliError(
-        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(index).join('\n')}\n${stepsAfterFailure.join('\n')}`,
-      );
-  }
-
-  const deadlineMs = performance.now() + STARTUP_TIMEOUT_MS;
-  for (;;) {
-    const { healthy, followers, line } = judgeCluster((await queryCluster({ config: configFile })).answers);
-    // `followers` counts the leader too.
-    const isComplete = healthy && followers === nodes.length;
-    if (isComplete && (await fetchWaysIn({ config: configFile })).registration === 'invited') {
-      startNightlyBackupsOn(nodes.map(({ peer }) => peer.host));
-      printLines(
-        '',
-        `The cluster is running: ${line}`,
-        ...advice,
-        ...NIGHTLY_NOTE,
-        ...laterSteps,
-        `To chat, open ${firstSite(nodes)}/`,
-      );
-      return EXIT.ok;
-    }
-    if (performance.now() > deadlineMs) {
-      printError(
-        `conclave: the nodes have started, but the cluster is incomplete (${line}).`,
-        `Check that ports ${PORTS.peer} and ${PORTS.http} are open between the machines, then run: npx --no conclave status`,
-        ...stepsAfterFailure,
-      );
-      return EXIT.failed;
-    }
-    await sleep(POLL_EVERY_MS);
+  const hashOf = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
+  for (const file of files) {
+    const line = output.split('\n').find((it) => it.endsWith(file));
+    if (line !== undefined && !(existsSync(file) && line.startsWith(hashOf(file))))
+      throw new CliError(`${file} already exists on ${host}. For a new cluster, move it away.`);
   }
 }
 
@@ -318,7 +294,7 @@ const LOOPBACK_HOST = /^127(\.\d+){3}$|^\[::1\]$/;
  */
 export function configFor(
   hosts: readonly string[],
-  { cert, key, data = './data' }: InitOptions,
+  { cert, key, site, data = './data' }: ConfigOptions,
   invitationCode: string,
 ): Readonly<Record<string, unknown>> {
   if (hosts.length === 0 || hosts.length > MAX_NODES)
@@ -351,21 +327,8 @@ export function configFor(
     firstInvitationHash: invitationKeyOf(invitationCode),
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),
+    ...(site === undefined ? {} : { site }),
   };
-}
-
-/**
- * Returns the host name or IP address, normalized and without brackets.
- * @throws {CliError} if it is neither.
- */
-export function checkedHost(text: string): string {
-  const host = text.replace(/^\[|\]$/g, '').toLowerCase();
-  const hasPort = host.includes(':') && isIP(host) === 0;
-  // Normalize a trailing dot and non-ASCII letters to the form used for lookups. The parser needs a port, so
-  // add a dummy one.
-  const address = parseAddress(correctedAddress(`${formatHost(host)}:1`).text);
-  if (!hasPort && address !== undefined) return address.host;
-  throw new CliError(`${text}: must be an IP address or a host name, without a port.`);
 }
 
 /** `conclave schema`: prints the JSON Schema of the configuration file. */

@@ -1,12 +1,11 @@
-/* Turns on the nightly backup of deploy/conclave-backup.timer, for `init` and `join`. */
+/* Turns on the nightly backup of deploy/conclave-backup.timer, for `init`, `https` and `join`. */
 
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import { printError, printLines } from '../output.ts';
-import { ssh } from './system.ts';
+import { runOn } from './system.ts';
 
 const ENABLE_TIMER = 'systemctl enable --now conclave-backup.timer';
 
@@ -32,33 +31,25 @@ export function nightlyReminder(dataDir: string): readonly string[] {
 
 /** Turns on the backups of a new cluster, and waits for the first one on each machine. */
 export function startNightlyBackupsOn(hosts: readonly string[]): void {
-  for (const host of hosts) runOrWarn(NIGHTLY_COMMANDS, isThisMachine(host) ? null : host);
+  for (const host of hosts) runOrWarn(NIGHTLY_COMMANDS, host);
 }
 
 /** Turns on this machine's backups. It does not wait for the first one, which is slow for a large chat. */
 export function startNightlyBackupsHere(): void {
-  runOrWarn([ENABLE_TIMER, 'systemctl start --no-block conclave-backup'], null);
+  runOrWarn([ENABLE_TIMER, 'systemctl start --no-block conclave-backup'], 'localhost');
   printLines(...NIGHTLY_NOTE);
 }
 
-/**
- * Prints and runs commands until one fails. That only warns, because a node works without backups.
- * @param host null for this machine.
- */
-function runOrWarn(commands: readonly string[], host: string | null): void {
+/** Prints and runs commands until one fails. That only warns, because a node works without backups. */
+function runOrWarn(commands: readonly string[], host: string): void {
+  const isHere = isThisMachine(host);
   for (const command of commands) {
-    printLines(host === null ? command : `ssh ${host} ${command}`);
-    if (succeeds(command, host)) continue;
+    printLines(isHere ? command : `ssh ${host} ${command}`);
+    if (runOn(host, command) !== null) continue;
 
     printError(
-      `warning: ${host ?? 'this machine'} has no nightly backup yet. Fix the cause, then run there: ${commands.join(' && ')}`,
+      `warning: ${isHere ? 'this machine' : host} has no nightly backup yet. Fix the cause, then run there: ${commands.join(' && ')}`,
     );
     return;
   }
-}
-
-function succeeds(command: string, host: string | null): boolean {
-  if (host !== null) return ssh(host, command) !== null;
-  const [program = '', ...args] = command.split(' ');
-  return spawnSync(program, args, { stdio: 'inherit' }).status === 0;
 }

@@ -1,10 +1,12 @@
-/* Wrappers around systemd, ssh and routing, for `init --start`, `join` and `restart`. */
+/* Wrappers around systemd, ssh and routing, for `init --start`, `https`, `join` and `restart`. */
 
 import { spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { CliError, printLines, systemdTemplate } from '../output.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { isThisMachine } from '../node/preflight.ts';
+import { CliError, EXIT, printError, printLines, systemdTemplate } from '../output.ts';
 
 /**
  * Returns the systemd template of the nodes, such as `conclave@`.
@@ -58,6 +60,52 @@ export function ssh(host: string, command: string, input = ''): string | null {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   return status === 0 ? stdout : null;
+}
+
+/** Like `ssh`, but needs no login for this machine. */
+export function runOn(host: string, command: string, input = ''): string | null {
+  if (!isThisMachine(host)) return ssh(host, command, input);
+
+  const { status, stdout } = spawnSync('sh', ['-c', command], {
+    input,
+    encoding: 'utf8',
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  return status === 0 ? stdout : null;
+}
+
+/** A step of a set-up has failed after its first change. The message is a sentence. */
+export class StepError extends CliError {}
+
+/** Prints and runs a shell command on a machine. @throws {StepError} */
+export function runStep(host: string, command: string): void {
+  printLines(isThisMachine(host) ? command : `ssh ${host} ${command}`);
+  if (runOn(host, command) === null) throw new StepError('that command failed.');
+}
+
+/** Runs a set-up whose steps can be repeated. @returns the exit code. */
+export async function resumable(setUp: () => Promise<void>): Promise<number> {
+  try {
+    await setUp();
+    return EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof StepError)) throw error;
+    printError(`conclave: ${error.message}`, 'Fix the cause, then run the same command again to resume.');
+    return EXIT.failed;
+  }
+}
+
+/** Returns a shell command that replaces a file with its input, if all of `text` has arrived there. */
+export function replacementCommand(file: string, text: string): string {
+  const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
+  return [
+    // The copy has the file's owner and permissions.
+    `cp -p --remove-destination ${path} ${tempPath}`,
+    `cat > ${tempPath}`,
+    // A connection that breaks looks like the end of the input, so `cat` succeeds even then.
+    `wc -c < ${tempPath} | grep -qw ${Buffer.byteLength(text)}`,
+    `mv ${tempPath} ${path}`,
+  ].join(' && ');
 }
 
 /** The local address from which this machine reaches `host`. Connecting a UDP socket sends nothing. */

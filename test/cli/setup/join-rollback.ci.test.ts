@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { joinCommand, replacementCommand, rollBack } from '../../../src/cli/setup/join.ts';
+import { joinCommand, rollBack } from '../../../src/cli/setup/join.ts';
+import { replacementCommand } from '../../../src/cli/setup/system.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;

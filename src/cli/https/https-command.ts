@@ -1,0 +1,169 @@
+/*
+ * `conclave https` gives a running cluster what `init --start --name` gives a new one. It checks the machines,
+ * edits their configurations, restarts one node at a time, and continues in `start-https.ts`. Without
+ * `--name`, it only changes the certificate, which needs no ssh.
+ */
+
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { parseAddress } from '../../config/address.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
+import type { SharedValues } from '../../config/shared-settings.ts';
+import { ADDRESS_UNIT, type Site } from '../../config/site.ts';
+import { isTrial, needsSecretText } from '../../config/trial.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+import { publicUrls } from '../../transport/http/http-gate.ts';
+import { hasTlsPort } from '../../transport/plain-ports.ts';
+import { readAsOperator } from '../admin/people.ts';
+import { runningNodes } from '../api/one-cluster.ts';
+import { queryCluster, type ClusterAnswers } from '../api/query-cluster.ts';
+import { judgeCluster } from '../diagnose/cluster-health.ts';
+import { CliError, printLines } from '../output.ts';
+import { checkMachines, type Machine } from '../setup/check-machines.ts';
+import { closingLines } from '../setup/first-visit.ts';
+import { NIGHTLY_NOTE, startNightlyBackupsOn } from '../setup/nightly-timer.ts';
+import { StepError, replacementCommand, requireUnit, resumable, runOn, runStep } from '../setup/system.ts';
+import {
+  NEEDS_CERTIFICATE,
+  certificateSourceOf,
+  nameOf,
+  planHttps,
+  siteOf,
+  type HttpsOptions,
+  type HttpsPlan,
+} from './https-plan.ts';
+import { withSite } from './site-edit.ts';
+import { setCertificate, startHttps, untilCertified } from './start-https.ts';
+
+export interface HttpsCommandOptions extends HttpsOptions {
+  readonly config?: string;
+  /** Confirms that users and bots must change their addresses. */
+  readonly yes?: boolean;
+}
+
+/** A member's machine, with its configuration. */
+interface MemberMachine extends Machine {
+  readonly status: NodeStatus;
+  readonly config: ClusterConfig;
+}
+
+export async function httpsCommand(options: HttpsCommandOptions): Promise<number> {
+  const config = loadConfig(configFilePath(options.config, process.cwd()));
+  if (isTrial(config)) throw new CliError(needsSecretText('other machines could then reach the chat'));
+
+  const { name } = options;
+  return resumable(() =>
+    name === undefined ? changeCertificate(config, options) : setUp(config, { ...options, name }),
+  );
+}
+
+async function changeCertificate({ site, file }: ClusterConfig, options: HttpsOptions): Promise<void> {
+  if (site === undefined || (options.address ?? options.proxy) !== undefined)
+    throw new CliError("add the chat's host name, such as --name chat.example.com.");
+
+  const source = certificateSourceOf(options, site.name);
+  if (source === null) throw new CliError('add --cert and --key, or --accept-terms to order a certificate.');
+
+  await setCertificate(source, { config: file });
+  const summary = await untilCertified({ config: file });
+
+  const { answers } = await queryCluster({ config: file });
+  const down = answers.filter(({ kind }) => kind === 'down').map(({ node }) => node);
+  printLines(summary, ...down.map((node) => `${node} is down, and fetches the certificate when it returns.`));
+}
+
+async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { name: string }): Promise<void> {
+  requireUnit('https --name', 'Without it, see docs/guides/installation.md#without-systemd.');
+  const target = { config: config.file };
+  const cluster = await queryCluster(target);
+  const members = membersOf(cluster);
+  const hosts = members.map(({ peer }) => peer.host);
+
+  const plan = planHttps(options, hosts, config.site);
+  if (plan.kind === 'site' && plan.certificate === null && !keepsCertificate(cluster, config, plan.site))
+    throw new CliError(NEEDS_CERTIFICATE);
+  if (options.yes !== true) await refuseChangedAddresses(config, plan);
+
+  // A run that was interrupted may have reached only some machines.
+  const machines = members.map((member) => ({ ...member, config: configOn(member.peer.host, config.file) }));
+  const sites = machines.map((machine) => machine.config.site);
+  await checkMachines(
+    machines,
+    plan,
+    sites.find((site) => site?.address === siteOf(plan)?.address),
+  );
+
+  for (const machine of machines) changeSite(machine, siteOf(plan));
+  const summary = await startHttps(plan, hosts, target);
+
+  const withoutBackups = members.filter(({ status }) => status.nightlyBackup === null);
+  startNightlyBackupsOn(withoutBackups.map(({ peer }) => peer.host));
+  printLines(
+    '',
+    ...summary,
+    ...(withoutBackups.length === 0 ? [] : NIGHTLY_NOTE),
+    ...(await closingLines(config, `https://${nameOf(plan)}`)),
+  );
+}
+
+/** @throws {CliError} unless all members run, because each must restart. */
+function membersOf(cluster: ClusterAnswers): readonly Omit<MemberMachine, 'config'>[] {
+  const { healthy, line } = judgeCluster(cluster.answers);
+  const unready = new CliError(`all nodes must run first (${line}). To check: npx --no conclave status`);
+  if (!healthy) throw unready;
+
+  return cluster.members.map((member) => {
+    const status = runningNodes(cluster).find(({ node }) => node === member.id);
+    const [peer, http] = [member.peer, member.http].map(parseAddress);
+    if (status === undefined || peer === undefined || http === undefined) throw unready;
+    return { status, peer, http, listens: [] };
+  });
+}
+
+/** Whether the cluster has a valid certificate for the site, or will order one. */
+const keepsCertificate = (cluster: ClusterAnswers, { site }: ClusterConfig, { name }: Site): boolean =>
+  runningNodes(cluster).some(
+    ({ siteCertificate }) =>
+      siteCertificate?.source === 'acme' || (siteCertificate?.isValid === true && site?.name === name),
+  );
+
+/** @throws {CliError} if the plan ends a URL or a TLS address that may be in use. */
+async function refuseChangedAddresses(config: ClusterConfig, plan: HttpsPlan): Promise<void> {
+  const target = { config: config.file };
+  const { shared } = await readAsOperator<{ readonly shared: SharedValues }>(target, '/settings?shared');
+
+  const urls = [...publicUrls({ ...config, shared }).values()];
+  const oldUrls = new Set(urls.filter((url) => url !== `https://${nameOf(plan)}`));
+  const endsTlsPorts = config.nodes.some(hasTlsPort) && (config.site === undefined || plan.kind === 'proxy');
+  const ended = [...oldUrls, ...(endsTlsPorts ? ["the nodes' present TLS addresses"] : [])];
+  if (ended.length === 0) return;
+
+  throw new CliError(
+    `this replaces ${joinWithAnd(ended)}. Bots, webhooks and IRC clients must then use ${nameOf(plan)}, and "sso setup" and "email setup" must be run again. To continue, add --yes.`,
+  );
+}
+
+function configOn(host: string, file: string): ClusterConfig {
+  const text = runOn(host, `cat ${shellQuote(file)}`);
+  if (text === null) throw new CliError(`cannot read ${file} on ${host}. Let root log in there with ssh.`);
+  return resolveConfig(text, file);
+}
+
+/** Edits a machine's configuration, and restarts its node as soon as the cluster can spare it. */
+function changeSite({ peer: { host }, status, config }: MemberMachine, site: Site | undefined): void {
+  const { file, text: oldText = '' } = config;
+  const text = withSite(oldText, site);
+  // Throws if the edit has made the file invalid.
+  resolveConfig(text, file);
+
+  const oldAddress = config.site?.address;
+  if (oldAddress !== undefined && oldAddress !== site?.address)
+    runStep(host, `systemctl disable --now ${ADDRESS_UNIT}${oldAddress}`);
+
+  if (text !== oldText && runOn(host, replacementCommand(file, text), text) === null)
+    throw new StepError(`${file} could not be written on ${host}.`);
+
+  const isWaiting = status.waitingSettings.some(({ key }) => /^(site|tls)\./.test(key));
+  if (text !== oldText || isWaiting) runStep(host, `conclave restart ${status.node}`);
+}

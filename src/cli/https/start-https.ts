@@ -1,0 +1,164 @@
+/*
+ * The last steps of `init --start` and `https`, once the nodes run with their site: the shared settings, the
+ * floating address, and the certificate. Each step can be repeated, and waits until it has seen its effect.
+ */
+
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from 'node:tls';
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { valueText, type SharedValues } from '../../config/shared-settings.ts';
+import { ADDRESS_UNIT, SITE_PORTS, type Site } from '../../config/site.ts';
+import { isPublicUrlSetting } from '../../config/trial.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+import { readAsOperator, sendOperatorCommand } from '../admin/people.ts';
+import type { AdminRequest } from '../api/admin-request.ts';
+import { runningNodes } from '../api/one-cluster.ts';
+import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { printLines } from '../output.ts';
+import { StepError, runStep } from '../setup/system.ts';
+import { HTTP_PROXIES, type CertificateSource, type HttpsPlan } from './https-plan.ts';
+
+const POLL_EVERY_MS = 250;
+const SETTLE_TIMEOUT_MS = 30_000;
+const ORDER_TIMEOUT_MS = 300_000;
+const HANDSHAKE_TIMEOUT_MS = 2_000;
+
+const CAUSES = { dns: 'DNS', 'port-80': 'port 80', authority: 'the certificate authority' } as const;
+
+/** @returns the lines that tell the operator what runs now. @throws {StepError} */
+export async function startHttps(
+  plan: HttpsPlan,
+  hosts: readonly string[],
+  cluster: ClusterOptions,
+): Promise<readonly string[]> {
+  await storeSettings(plan, cluster);
+  if (plan.kind === 'proxy')
+    return [
+      `Give the balancer a certificate for ${plan.name}, and port 8001 of each machine as its targets. Its health check is /readyz?election=ok`,
+    ];
+
+  const { site, certificate } = plan;
+  const holder = site.address === undefined ? [] : [await startAddress(site.address, hosts, cluster)];
+  if (certificate !== null) await setCertificate(certificate, cluster);
+  const summary = await untilCertified(cluster);
+
+  await untilServed(site, site.address ?? hosts[0] ?? '', cluster);
+  return [summary, ...holder];
+}
+
+/** A site gives the nodes their URL, so a stored one would only override it. */
+async function storeSettings(plan: HttpsPlan, cluster: ClusterOptions): Promise<void> {
+  const { shared } = await readAsOperator<{ readonly shared: SharedValues }>(cluster, '/settings?shared');
+
+  const urls = Object.keys(shared).filter(isPublicUrlSetting);
+  const wanted: SharedValues = {
+    ...Object.fromEntries(urls.map((name) => [name, null])),
+    ...(plan.kind === 'proxy' && { publicUrl: `https://${plan.name}`, [HTTP_PROXIES]: plan.networks }),
+  };
+  const changes = Object.entries(wanted).filter(
+    ([name, value]) => valueText(value) !== valueText(shared[name]),
+  );
+  if (changes.length === 0) return;
+
+  await send(cluster, { method: 'POST', path: '/settings', body: Object.fromEntries(changes) });
+}
+
+/** Starts keepalived on all machines. @returns a sentence that names the holder. */
+async function startAddress(address: string, hosts: readonly string[], cluster: ClusterOptions) {
+  const unit = `${ADDRESS_UNIT}${address}`;
+  for (const host of hosts) runStep(host, `systemctl enable --now ${unit}`);
+
+  // Machines that do not hear each other claim the address within two seconds, so one look proves nothing.
+  let aloneSinceMs = Infinity;
+  let holders: readonly string[] = [];
+  await untilNodes(cluster, SETTLE_TIMEOUT_MS, (nodes) => {
+    const unchecked = namesOf(nodes.filter(({ floatingAddress }) => floatingAddress?.isChecked !== true));
+    holders = namesOf(nodes.filter(({ floatingAddress }) => floatingAddress?.isHeld === true));
+    const isAlone = unchecked.length === 0 && holders.length === 1;
+    aloneSinceMs = isAlone ? Math.min(aloneSinceMs, performance.now()) : Infinity;
+    if (performance.now() - aloneSinceMs >= 2_000) return null;
+
+    if (holders.length > 1)
+      return `${joinWithAnd(holders)} all claim ${address}. Allow VRRP, which is IP protocol 112, between the machines.`;
+    const where = unchecked.length === 0 ? 'the machines' : joinWithAnd(unchecked);
+    return `keepalived does not work on ${where}. Read its log there: journalctl -u ${unit} -n 20`;
+  });
+  return `${joinWithAnd(holders)} has the address ${address}, and another machine takes it over after a failure.`;
+}
+
+export async function setCertificate(source: CertificateSource, cluster: ClusterOptions): Promise<void> {
+  printLines(
+    source.source === 'acme'
+      ? `Ordering a certificate from ${new URL(source.directory).host}`
+      : 'Giving the certificate to the nodes',
+  );
+  await send(cluster, { method: 'POST', path: '/certificate', body: source });
+}
+
+/** Waits until all running nodes serve the same valid certificate. @returns a sentence about it. */
+export async function untilCertified(cluster: ClusterOptions): Promise<string> {
+  const [first] = await untilNodes(cluster, ORDER_TIMEOUT_MS, (nodes) => {
+    const orders = nodes.flatMap(({ siteCertificate }) => siteCertificate?.order ?? []);
+    if (orders.some(({ state }) => state === 'running')) return 'the certificate authority has not finished.';
+
+    const failed = orders.find((order) => order.state === 'failed');
+    if (failed !== undefined)
+      throw new StepError(`no certificate was issued. The cause is ${CAUSES[failed.cause]}: ${failed.why}`);
+
+    const lacking = namesOf(nodes.filter(({ siteCertificate }) => siteCertificate?.isValid !== true));
+    if (lacking.length > 0) return `there is no valid certificate on ${joinWithAnd(lacking)}.`;
+
+    const fingerprints = new Set(nodes.map(({ siteCertificate }) => siteCertificate?.fingerprint));
+    return fingerprints.size === 1 ? null : 'the nodes have different certificates.';
+  });
+
+  const validity = `The certificate is valid until ${first?.certificateEndsAt?.slice(0, 10)}`;
+  return first?.siteCertificate?.source === 'acme'
+    ? `${validity}, and the cluster renews it.`
+    : `${validity}. To replace it: npx --no conclave https --cert FILE --key FILE`;
+}
+
+/** Connects as a user would, but by address, because many routers do not forward their own network's traffic. */
+async function untilServed({ name }: Site, host: string, cluster: ClusterOptions): Promise<void> {
+  await untilNodes(cluster, SETTLE_TIMEOUT_MS, async (nodes) => {
+    // Only the fingerprint is compared, because this machine need not trust the authority.
+    const socket = connect({ host, port: SITE_PORTS.https, servername: name, rejectUnauthorized: false });
+    try {
+      await once(socket, 'secureConnect', { signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS) });
+      const { fingerprint256 } = socket.getPeerCertificate();
+      const isOurs = nodes.some(({ siteCertificate }) => siteCertificate?.fingerprint === fingerprint256);
+      return isOurs ? null : `another program answers on port 443 of ${host}.`;
+    } catch {
+      return `port 443 of ${host} does not respond. Open it in the firewall.`;
+    } finally {
+      socket.destroy();
+    }
+  });
+}
+
+/**
+ * Polls the running nodes until `obstacleIn` returns null, and resolves with their status.
+ * @throws {StepError} with the last obstacle, once the time is over.
+ */
+async function untilNodes(
+  cluster: ClusterOptions,
+  timeoutMs: number,
+  obstacleIn: (nodes: readonly NodeStatus[]) => Promise<string | null> | string | null,
+): Promise<readonly NodeStatus[]> {
+  const deadlineMs = performance.now() + timeoutMs;
+  for (;;) {
+    const nodes = runningNodes(await queryCluster(cluster));
+    const obstacle = nodes.length === 0 ? 'no node responds.' : await obstacleIn(nodes);
+    if (obstacle === null) return nodes;
+    if (performance.now() > deadlineMs) throw new StepError(obstacle);
+    await sleep(POLL_EVERY_MS);
+  }
+}
+
+async function send(cluster: ClusterOptions, request: AdminRequest): Promise<void> {
+  const { code, message } = await sendOperatorCommand(cluster, request);
+  if (code !== 'done') throw new StepError(message);
+}
+
+const namesOf = (nodes: readonly NodeStatus[]): readonly string[] => nodes.map(({ node }) => node);

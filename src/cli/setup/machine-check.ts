@@ -1,0 +1,139 @@
+/*
+ * `conclave check-machine JSON` examines the machine that it runs on, and changes nothing. `init --start` and
+ * `https` run it on every machine before their first change (`check-machines.ts`), and `join` on its own.
+ */
+
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { lookup } from 'node:dns/promises';
+import { connect, isIP } from 'node:net';
+import { z } from 'zod';
+import { ENDPOINTS } from '../../config/check-cluster.ts';
+import { ownVersion } from '../../config/folders.ts';
+import { configFilePath, loadConfig } from '../../config/load-config.ts';
+import { ADDRESS_UNIT, SITE_PORTS, SiteSchema, type Site } from '../../config/site.ts';
+import { tryToListen } from '../../node/settings/start-check.ts';
+import type { ListenError } from '../../transport/listen-error.ts';
+import { localAddresses, neighborOf } from '../https/local-network.ts';
+import { stillRunning } from '../node/preflight.ts';
+import { EXIT, printLines } from '../output.ts';
+
+const AddressSchema = z.object({ host: z.string(), port: z.number() });
+
+const MachineNeeds = z.object({
+  /** The addresses on which a new node will listen, besides the site's. */
+  listens: z.array(AddressSchema),
+  /** The ports of the other machines that it must reach. */
+  reaches: z.array(AddressSchema),
+  site: SiteSchema.optional(),
+});
+export type MachineNeeds = z.output<typeof MachineNeeds>;
+
+export const MachineReport = z.object({
+  version: z.string(),
+  problems: z.array(z.string()),
+  /** Its IP addresses, without loopback. */
+  addresses: z.array(z.string()),
+});
+export type MachineReport = z.output<typeof MachineReport>;
+
+/** Longer than the three seconds after which Linux reports that nobody in the subnet has an address. */
+const CONNECT_TIMEOUT_MS = 5_000;
+
+export async function checkMachineCommand(json: string): Promise<number> {
+  const problems = await problemsOfThisMachine(MachineNeeds.parse(JSON.parse(json)));
+  const addresses = localAddresses().map(({ address }) => address);
+  const report: MachineReport = { version: ownVersion(), problems, addresses };
+  printLines(JSON.stringify(report));
+  return EXIT.ok;
+}
+
+/** Returns one sentence with its fix for each need that is not met. */
+export async function problemsOfThisMachine({ listens, reaches, site }: MachineNeeds): Promise<string[]> {
+  const found = await Promise.all([
+    busyPorts(listens, site),
+    ...reaches.map(async ({ host, port }) =>
+      (await responds(host, port))
+        ? []
+        : `port ${port} of ${host} does not respond. Open it in the firewall, for the cluster's machines.`,
+    ),
+    site === undefined ? [] : missingRights(),
+    site?.address === undefined ? [] : floatingAddressProblems(site.address, reaches),
+  ]);
+  return found.flat();
+}
+
+/** Whether a machine accepts or refuses a connection. A firewall that drops it looks like no machine. */
+export async function responds(host: string, port: number): Promise<boolean> {
+  const socket = connect({ host, port });
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function busyPorts(listens: MachineNeeds['listens'], site: Site | undefined): Promise<string[]> {
+  const sitePorts = site === undefined ? [] : Object.values(SITE_PORTS);
+  const ownPorts = await portsOfRunningNode();
+  const problems: string[] = [];
+
+  for (const address of listens.filter(({ port }) => !ownPorts.has(port)))
+    await tryToListen(address).catch(({ message }: ListenError) => problems.push(message));
+
+  for (const port of sitePorts.filter((it) => !ownPorts.has(it))) {
+    const advice = port < 1_024 ? ', for example with: systemctl disable --now nginx' : '.';
+    await tryToListen({ host: '', port, listensEverywhere: true }).catch(({ code, message }: ListenError) =>
+      problems.push(
+        code === 'ADDRESS_IN_USE'
+          ? `port ${port} is in use. Stop its program${advice}`
+          : `port ${message.slice(1)}`,
+      ),
+    );
+  }
+  return problems;
+}
+
+/** A node that already runs here frees its ports when it restarts. */
+async function portsOfRunningNode(): Promise<ReadonlySet<number>> {
+  const file = configFilePath(undefined, process.cwd());
+  const nodes = existsSync(file) ? loadConfig(file).nodes : [];
+
+  const runningIds = (await stillRunning(nodes)).map(({ id }) => id);
+  const running = nodes.filter(({ id }) => runningIds.includes(id));
+  return new Set(running.flatMap((node) => ENDPOINTS.flatMap((endpoint) => node[endpoint]?.port ?? [])));
+}
+
+/** The units of an installation with npm are copies, which an upgrade does not replace. */
+function missingRights(): readonly string[] {
+  const unitText = (unit: string): string =>
+    spawnSync('systemctl', ['cat', `${unit}.service`], { encoding: 'utf8' }).stdout ?? '';
+
+  const isCurrent = unitText('conclave@').includes('CAP_NET_BIND_SERVICE') && unitText(ADDRESS_UNIT) !== '';
+  return isCurrent
+    ? []
+    : ['its systemd units are missing or outdated. See docs/guides/installation.md#installing-with-npm'];
+}
+
+async function floatingAddressProblems(floating: string, peers: MachineNeeds['reaches']): Promise<string[]> {
+  const problems: string[] = [];
+  if (spawnSync('keepalived', ['--version']).error !== undefined || !existsSync('/usr/bin/curl'))
+    problems.push('the floating address needs keepalived and curl. Run there: apt install keepalived curl');
+
+  if (neighborOf(floating) === undefined) {
+    const subnets = localAddresses().map(({ interfaceName, subnet }) => `${interfaceName} has ${subnet}`);
+    problems.push(
+      `no interface has ${floating} in its subnet (${subnets.join(', ')}). Use an unused address in a subnet that all machines share.`,
+    );
+  }
+
+  const family = isIP(floating);
+  for (const host of new Set(peers.map((peer) => peer.host)))
+    if ((await lookup(host, { family }).catch(() => null))?.family !== family)
+      problems.push(`${host} has no IPv${family} address, which keepalived needs for ${floating}.`);
+  return problems;
+}
