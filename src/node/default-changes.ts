@@ -14,7 +14,7 @@ import type { ChatMachine } from '../chat/chat-machine.ts';
 import type { CommandBody } from '../chat/commands/index.ts';
 import type { OperatorCommand } from '../chat/operator/index.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
-import { FIRST_INVITATION } from '../chat/state/first-invitation.ts';
+import { FIRST_INVITATION, FIRST_START } from '../chat/state/first-invitation.ts';
 import { SAFE_DEFAULTS, shownAuditEntry } from '../chat/views/audit-entries.ts';
 import { isStrict, type ClusterConfig } from '../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
@@ -44,8 +44,7 @@ const LIMIT_NAMES = NAMES.filter((name) => name !== 'registration');
 const SIGN_UP_MARKER = 'decided.signUp';
 const LIMITS_MARKER = 'decided.limits';
 
-/** The audit log's names for the senders of a new chat's settings, and of a choice in a configuration. */
-const FIRST_START = 'first start';
+/** The audit log's name for the sender of a choice in a configuration. */
 const CONFIGURATION = 'configuration';
 
 /** For this long, `status` shows how to undo a switch, and a member's configuration undoes it. */
@@ -160,8 +159,8 @@ export function defaultsNotices(chat: Chat): readonly string[] {
   const notices: string[] = [];
   if (isNew(chat) && registration === 'invited' && invitations.length === 0)
     notices.push(
-      'The chat has no accounts yet. To get a link for the first one: npx --no conclave invitations create',
-      'Then make that account an administrator: npx --no conclave users grant-admin NAME',
+      'The chat has no accounts yet, and no open invitation. To get a link: npx --no conclave invitations create',
+      'Then make its user an administrator: npx --no conclave users grant-admin NAME',
     );
   if (switched.includes('registration'))
     notices.push(

@@ -75,7 +75,7 @@ beforeAll(async () => {
     pem('first.key'),
     '127.0.0.1',
   );
-  code = /https:\/\/127.0.0.1:8443\/#invitation=(\w{32})\n.*grant-admin/s.exec(printed)![1]!;
+  code = /https:\/\/127.0.0.1:8443\/#invitation=(\w{32})\n/.exec(printed)![1]!;
 
   const [peer = 0, client = 0, http = 0, https = 0] = await reserved.take(4);
   ports = { client, http, https };
@@ -88,7 +88,7 @@ afterAll(async () => {
   reserved.release();
 });
 
-it('refuses a stranger from the first moment, and admits one account with the printed code', async () => {
+it('refuses a stranger from the first moment, and admits one administrator with the printed code', async () => {
   node = new Command(['node', 'n1'], folder);
   expect(await ask('1|eve|a long password')).toContain('invitation');
   await untilInvited();
@@ -96,7 +96,9 @@ it('refuses a stranger from the first moment, and admits one account with the pr
 
   expect(await ask(`register|${code}|ann|a long password`)).toContain('Success');
   expect(await ask(`register|${code}|bob|a long password`)).toContain('invitation');
-  await conclave({ folder }, 'users', 'grant-admin', 'ann');
+  await until('ann is an administrator', async () =>
+    (await conclave({ folder }, 'users', 'show', 'ann')).includes('role=administrator'),
+  );
 });
 
 it.each([

@@ -1,9 +1,74 @@
-/* The invitation whose link `conclave init` prints. `node/default-changes.ts` creates it. */
+/*
+ * The invitation whose link `conclave init` prints. `node/default-changes.ts` creates it, and the leader
+ * makes its user an administrator (`transport/first-administrator.ts`).
+ *
+ * The audit log tells who that is, and whether it has happened. It forgets its oldest actions first, so it
+ * never remembers the invitation for longer than the grant.
+ */
 
-import type { Invitation } from './people.ts';
+import type { ChatState } from './chat-state.ts';
+import { personOfSignUp } from './leavers-invitations.ts';
+import type { AuditEntry, AuditKind, Invitation } from './people.ts';
 
-export const FIRST_INVITATION = { days: 14, note: 'printed by conclave init' } as const;
+export const FIRST_INVITATION = {
+  days: 14,
+  note: 'printed by conclave init, for the first administrator',
+} as const;
+
+/** Release 1.2 promised no role with its link, so that one's user gets none. */
+const NOTE_WITHOUT_ROLE = 'printed by conclave init';
+
+/** The audit log's name for the sender of a new chat's settings, and of its first grant. */
+export const FIRST_START = 'first start';
+
+/**
+ * Single sign-on takes no invitation, so a node revokes it instead. It does that in the name of the account,
+ * with this suffix, which no real name can contain.
+ */
+export const SIGN_ON_SUFFIX = ', sign-on';
+
+/** After one of these, the role of an account is an operator's decision. */
+const DECISIONS: readonly AuditKind[] = ['grant-admin', 'revoke-admin', 'ban', 'make-guest'];
 
 /** An operator's invitation has the inviter 0. */
 export const isFirstInvitation = ({ inviter, note }: Invitation): boolean =>
-  inviter === 0 && note === FIRST_INVITATION.note;
+  inviter === 0 && (note === FIRST_INVITATION.note || note === NOTE_WITHOUT_ROLE);
+
+/** The name of the account that has used an invitation through single sign-on; null for any other entry. */
+export const signedOnName = ({ what, by }: AuditEntry): string | null =>
+  what === 'revoke' && by.endsWith(SIGN_ON_SUFFIX) ? by.slice(0, -SIGN_ON_SUFFIX.length) : null;
+
+/** The number of the invitation that makes an administrator; undefined if the chat remembers none. */
+export function administratorInvitation({ people }: ChatState): number | undefined {
+  for (const entry of people.auditLog.values()) {
+    const isCreation = entry.by === FIRST_START && entry.note === FIRST_INVITATION.note;
+    if (isCreation || signedOnName(entry) !== null) return Number(entry.subject);
+  }
+
+  // A thousand actions can pass before the link is used. A used invitation is dropped within minutes.
+  return people.invitations.get(1)?.note === FIRST_INVITATION.note ? 1 : undefined;
+}
+
+/** The name of the account that has used that invitation, and still waits for its role; otherwise null. */
+export function dueAdministrator(state: ChatState): string | null {
+  const invitation = administratorInvitation(state);
+  if (invitation === undefined) return null;
+
+  // A single sign-on can race with a sign-up, and the earlier one counts.
+  const entries = state.people.auditLog.ascending();
+  const use = entries.find(
+    (it) => it.subject === `${invitation}` && (it.isSignUp === true || signedOnName(it) !== null),
+  );
+  if (use === undefined) return null;
+
+  const name = signedOnName(use) ?? use.by;
+  const isDecided = entries.some(
+    (it) => it.number > use.number && it.subject === name && DECISIONS.includes(it.what),
+  );
+  const person = personOfSignUp(state, { ...use, by: name });
+  if (isDecided || person === undefined || person.isAdministrator) return null;
+
+  // The rules refuse the role in these cases, so the leader would repeat its command forever.
+  const hasPassword = state.accounts.get(person.account)?.passwordHash !== null;
+  return hasPassword && person.ban === null && !person.isGuest ? name : null;
+}

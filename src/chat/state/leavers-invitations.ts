@@ -61,7 +61,7 @@ export function migrateUsedInvitations(state: ChatState): void {
 }
 
 /** The user who signed up; undefined if their account was deleted. */
-function personOfSignUp(state: ChatState, { by, atMs }: AuditEntry): Person | undefined {
+export function personOfSignUp(state: ChatState, { by, atMs }: AuditEntry): Person | undefined {
   const account = accountWithId(state, idOfName(by));
   const person = account && state.people.personOf(account.index);
 

@@ -46,3 +46,12 @@ export function readInvitationLink(hash: string): InvitationLink | null {
   const guestRoom = guest === '' ? '' : `#${guest}`;
   return { code, mail: matching('mail', /^[!-~]{3,254}$/), by: matching('by', NAME), guestRoom };
 }
+
+/**
+ * The code that ties a single sign-on to a browser tab, with the code of the invitation that the tab has
+ * opened. Only its hash enters a URL, and a node that knows no such suffix takes it as part of the code.
+ */
+export const signOnCodeWith = (random: string, link: InvitationLink | null): string =>
+  link === null ? random : `${random}.${link.code}`;
+
+export const invitationInSignOnCode = (code: string): string | null => code.split('.')[1] ?? null;

@@ -8,6 +8,7 @@
  *     shown:   by "ann"           what "limits"   note "CHANGES"
  */
 
+import { signedOnName } from '../state/first-invitation.ts';
 import type { AuditEntry } from '../state/people.ts';
 
 const SUFFIXED_OPERATOR = /^(.*), (backup|limits|certificate)$/s;
@@ -32,6 +33,9 @@ export function shownAuditEntry(
   if (entry.guestRoom !== undefined) return { ...entry, what: 'invite-guest' };
   if (entry.isUserGroup === true)
     return { ...entry, what: entry.what === 'add' ? 'user-group-add' : 'user-group-remove' };
+
+  const newUser = signedOnName(entry);
+  if (newUser !== null) return { ...entry, by: newUser, what: 'sign-up' };
 
   const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
   if (entry.what !== 'invite' || by === undefined) return entry;

@@ -32,6 +32,7 @@ class FakeNode {
     rules: FLOOR,
     access: {
       invitationsUsedByLeavers: () => [],
+      dueAdministrator: null,
       loginDays: 0,
       hasOldLogins: (wallTimeMs: number) => wallTimeMs >= HOUR_MS,
     },

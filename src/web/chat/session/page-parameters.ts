@@ -105,7 +105,7 @@ export function forgetInvitation(): void {
   if (readInvitationLink(location.hash) !== null) history.replaceState(null, '', location.pathname);
 }
 
-/** Saves the open link until the browser returns from single sign-on. An invitation's code is not saved. */
+/** Saves the open link until the browser returns from single sign-on. An invitation is not opened again. */
 export function saveLink(): void {
   const { hash } = location;
   browserStorage('sessionStorage').setItem(LINK_KEY, readInvitationLink(hash) === null ? hash : '');

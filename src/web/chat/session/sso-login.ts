@@ -3,10 +3,11 @@
  * returns with a login ticket in the URL.
  */
 
+import { signOnCodeWith } from '../../../chat/text/invitation-link.ts';
 import { newSecretCode } from '../../../client/saved-state.ts';
 import type { ChatSession, SignInOutcome } from './chat-session.ts';
 import { browserStorage } from './device-storage.ts';
-import { saveLink, takeSsoTicket } from './page-parameters.ts';
+import { invitationLink, saveLink, takeSsoTicket } from './page-parameters.ts';
 import { Store } from './store.ts';
 
 /**
@@ -66,7 +67,7 @@ export async function redirectToProvider(
   { skipsPrompt }: { readonly skipsPrompt: boolean },
   purpose?: SsoPurpose,
 ): Promise<void> {
-  const code = newSecretCode();
+  const code = signOnCodeWith(newSecretCode(), invitationLink.value);
   sessionStorage.setItem(CODE_KEY, code);
   if (purpose === undefined) forgetSsoPurpose();
   else sessionStorage.setItem(PURPOSE_KEY, `${purpose.kind}|${purpose.name}`);
