@@ -210,6 +210,7 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     { json: { ...INVITATION, guest: '{room}' }, admitsGuest: true },
   ],
   'POST /invitations/each': [{ json: { to: '{newName}@example.com', days: 7, note: 'a' } }],
+  'POST /password-links': [{ json: { names: ['ann'], again: true } }],
   'POST /login/only': [{ json: { only: 'groups=chat' } }],
   'POST /login/secret': [{ json: { secret: 'a' } }],
   'POST /login/unlink': [{ json: { name: '', all: true } }],

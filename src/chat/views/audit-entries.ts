@@ -21,9 +21,18 @@ export const SAFE_DEFAULTS = 'safe defaults';
 export const isBookkeeping = ({ by, what }: AuditEntry): boolean =>
   by === SAFE_DEFAULTS && what === 'settings';
 
+/** Follows the operator's name in a change of settings that records emailed password links. */
+export const LINKS_SUFFIX = ', password links';
+
 export type EncodedAction = 'backup' | 'limits' | 'certificate';
 type ShownAction =
-  AuditEntry['what'] | EncodedAction | 'sign-up' | 'invite-guest' | 'user-group-add' | 'user-group-remove';
+  | AuditEntry['what']
+  | EncodedAction
+  | 'sign-up'
+  | 'password-link'
+  | 'invite-guest'
+  | 'user-group-add'
+  | 'user-group-remove';
 
 /** Converts an audit entry for display. In an entry, `by` is the operator and `what` is the action. */
 export function shownAuditEntry(
@@ -36,6 +45,18 @@ export function shownAuditEntry(
 
   const newUser = signedOnName(entry);
   if (newUser !== null) return { ...entry, by: newUser, what: 'sign-up' };
+
+  if (entry.what === 'settings' && entry.by.endsWith(LINKS_SUFFIX)) {
+    // The note is like `to ann, ben= emailedLinks=…`.
+    const subject = entry.note.slice('to '.length, entry.note.indexOf('='));
+    return {
+      ...entry,
+      by: entry.by.slice(0, -LINKS_SUFFIX.length),
+      what: 'password-link',
+      subject,
+      note: '',
+    };
+  }
 
   const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
   if (entry.what !== 'invite' || by === undefined) return entry;

@@ -284,6 +284,9 @@ async function importAndReport(
   ];
   if (notes.length > 0) printLines('', ...notes, '');
   printLines(...closingLines({ ...forecast, gaps }, result, commands));
+  printLines(
+    `To email the imported people a link to set their password, begin with this dry run: ${commands.cluster('users email-imported')}`,
+  );
 
   // A `written` gap is permanent. Any other room that missed messages takes them in a later run.
   const permanentGaps = gaps.filter(({ reason }) => reason === 'written');
@@ -383,7 +386,7 @@ async function runImport(
     progress.end();
     if (cluster.welcomeFile !== '')
       printLines(
-        `${cluster.welcomeFile} has the new accounts' one-time passwords. Send them out once the import is complete.`,
+        `${cluster.welcomeFile} has the new accounts' one-time passwords. Keep it until the import is complete.`,
       );
 
     if (!(error instanceof HistoryFullError)) throw error;
@@ -437,7 +440,7 @@ function summaryLines(
     ],
     [
       accounts,
-      `Created ${countWithNoun(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
+      `Created ${countWithNoun(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Delete the file once everybody has a way in.`,
     ],
   ];
 

@@ -280,6 +280,9 @@ const SENDER_MAILBOX_PROBLEM =
  */
 const POLICY_PROBLEM = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;
 
+/** Whether the server has replied to this email's recipient or text. Other emails may then still succeed. */
+export const isAboutEmail = ({ command }: SmtpError): boolean => command === 'RCPT TO' || command === 'DATA';
+
 /**
  * Classifies an error of `Mailer.send`. A failure is final only if it concerns this recipient or this email.
  */
@@ -293,7 +296,7 @@ export function failureOf(error: Error): Failure {
   }
 
   // A 4xx reply asks for a retry. A failure of the greeting, login or sender is not about this email.
-  const isAboutSession = command !== undefined && command !== 'RCPT TO' && command !== 'DATA';
+  const isAboutSession = command !== undefined && !isAboutEmail(error);
   if (responseCode < 500 || isAboutSession) return 'temporary';
 
   // A 5xx reply to the recipient or the text. Its enhanced code decides, or without one its wording.

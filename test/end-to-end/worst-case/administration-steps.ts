@@ -111,6 +111,10 @@ export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
     http('POST', '/rooms/big/owner', { name: person(1 + number) }),
   ),
   'GET /login/missing-factors': request(({ http }) => http('GET', '/login/missing-factors')),
+  'GET /password-links': request(({ http }) => http('GET', '/password-links?max=1000')),
+  'POST /password-links': request(({ http }) =>
+    http('POST', '/password-links', { names: Array.from({ length: 100 }, (_, at) => person(1 + at)) }),
+  ),
   'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
   'GET /webhooks/refusals': request(({ http }) => http('GET', '/webhooks/refusals')),
   'GET /login/expired': request(({ http }) => http('GET', '/login/expired')),

@@ -108,6 +108,7 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /webhooks': { room: 'den', name: 'cron' },
   'POST /people/:name/address': { mail: '' },
   'POST /login': { issuer: 'off' },
+  'POST /password-links': { names: ['zoe'] },
   'POST /login/only': { only: 'everyone' },
   'POST /login/secret': { secret: 'hush' },
   'POST /login/signature': { check: 'on' },

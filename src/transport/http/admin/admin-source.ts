@@ -15,10 +15,11 @@ import type { SnapshotFile } from '../../../raft/storage/stores.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { Usage } from '../../../chat/views/limit-usage.ts';
-import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import type { AdminReply } from './admin-replies.ts';
 import type { SourceRequest } from './certificate-route.ts';
+import type { PeopleViews, PersonSummary } from '../../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
+import type { ImportLinkOutcome } from '../../mail/mail.ts';
 import type { InvitationServices } from '../../mail/team-invitations.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 
@@ -120,6 +121,8 @@ export interface PeopleSource {
   pages?(): readonly string[];
   /** Sends an email. Returns `off` if the cluster has no mail server, and `too-many` if its queue is full. */
   mail?(to: string, subject: string, text: string): 'sent' | 'off' | 'too-many';
+  /** Emails an imported person a link to set their password. */
+  readonly emailImported?: (person: PersonSummary) => Promise<ImportLinkOutcome>;
   /** For the emails of invitations that each have one address. */
   readonly invitationServices?: InvitationServices;
   /** Returns the name of the operator key that has the same name as this account, if there is one. */

@@ -32,10 +32,8 @@ import {
 import { addSsoOnlyRoute } from './sso-only-route.ts';
 import { addSsoSecretRoute } from './sso-secret-route.ts';
 import { addTeamInvitationRoute } from './team-invitation-route.ts';
-import { wholeParameter } from '../whole-parameter.ts';
-
-/** The most accounts or conversations scanned for one page. A search with few matches takes several pages. */
-const MAX_SCANNED = 20_000;
+import { PageQuery, scanPage } from './pages.ts';
+import { addPasswordLinkRoutes } from './password-link-routes.ts';
 
 /** A path that names an account. */
 interface NameInPath {
@@ -53,6 +51,7 @@ export function addPeopleRoutes(
   addTeamInvitationRoute(app, requests, source);
   addSsoSecretRoute(app, requests);
   addSsoOnlyRoute(app, requests, source, admin);
+  addPasswordLinkRoutes(app, { requests, source, admin });
   addShortReads(app, source);
   addListRoutes(app, source);
   addAccountReads(app, source);
@@ -190,36 +189,11 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
   });
 }
 
-/**
- * Collects up to `max` items whose indexes follow `after`, and are at most `last`. `itemAt` returns null for
- * an index to skip. `next` is the `after` of the next page, and null on the last page.
- */
-function scanPage<Item>(
-  { after, max }: z.infer<typeof PageQuery>,
-  last: number,
-  itemAt: (index: number) => Item | null,
-): { readonly found: readonly Item[]; readonly next: number | null } {
-  const found: Item[] = [];
-  let index = after;
-  const end = Math.min(last, after + MAX_SCANNED);
-  while (index < end && found.length < max) {
-    index += 1;
-    const item = itemAt(index);
-    if (item !== null) found.push(item);
-  }
-  return { found, next: index < last ? index : null };
-}
-
 /** Selects a page of a user's export. `after` is the last message of the previous page. */
 const ExportBody = z.strictObject({
   after: z.number({ error: 'must be the number of a message' }).int().min(0).default(0),
 });
 
-/** Selects a page of accounts or rooms with a creation index above `after`. */
-const PageQuery = z.strictObject({
-  after: wholeParameter().default(0),
-  max: wholeParameter(1, 1_000).default(100),
-});
 /** Selects a page of the rooms that have members, or of the abandoned ones. */
 const RoomQuery = PageQuery.extend({ abandoned: z.enum(['true', 'false']).default('false') });
 /** Selects a page of accounts whose names contain `name`. */
