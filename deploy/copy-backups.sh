@@ -41,4 +41,11 @@ rsync -rt --ignore-existing --link-dest=../.incoming .incoming/ backups
 rm -rf .incoming
 
 conclave backup --prune backups
+
+# The receipt tells "conclave doctor" of the copy. A key that may only read cannot leave one, which is no fault.
+if [ $status -eq 0 ]; then
+  date -u +%FT%TZ > .last-copy
+  rsync -I -- .last-copy "$source/last-copy" 2> /dev/null || true
+  rm .last-copy
+fi
 exit $status

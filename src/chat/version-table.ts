@@ -257,6 +257,7 @@ export const VERSIONS = [
       'reservedNames', // The name of a deleted account or room is not free at once.
       'revokedLogins', // A client remembers that a ban or `users logout` has ended its login.
       'erasedSettings', // The shared settings that no node reads any more are erased.
+      'alarms', // Administrators get a message when a node, a disk, a backup or the renewal has a fault.
     ],
   },
 ] as const satisfies readonly Row[];

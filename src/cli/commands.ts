@@ -159,7 +159,7 @@ function addDiagnosisCommands(program: Command, finish: Finish): void {
 
   program
     .command('doctor')
-    .description('check the configuration and all nodes, and suggest fixes; exits with 0 if none are needed')
+    .description('list what is broken, and what is still to set up; exits with 1 only if something is broken')
     .option(...CONFIG_OPTION)
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)

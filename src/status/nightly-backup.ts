@@ -25,6 +25,8 @@ export interface NightlyBackupStatus {
   readonly sharesDisk: boolean;
   /** Whether the operator has declared that the backups are copied to another machine. */
   readonly isCopiedElsewhere: boolean;
+  /** When deploy/copy-backups.sh had last verified a copy of the folder, as of this run. ISO 8601. */
+  readonly copiedAt?: string | undefined;
   /** The name of the oldest backup that has expired, but is still kept; null if there is none. */
   readonly overdue: string | null;
   /** The name of the backup that is dated furthest in the future, if any is. */

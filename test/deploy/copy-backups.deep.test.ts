@@ -99,6 +99,14 @@ describe('copy-backups.sh', () => {
     expect(statSync(join(root, 'copy/backups', today)).mode & 0o077).toBe(0);
   });
 
+  it('leaves a receipt beside the original only after a good copy', () => {
+    const hasReceipt = (): boolean => readdirSync(original).includes('last-copy');
+    expect([shell(COPY).status, hasReceipt()]).toEqual([2, false]);
+
+    backUp(0, 2);
+    expect([shell(COPY).status, hasReceipt()]).toEqual([0, true]);
+  });
+
   it('saves an unchanged configuration only once', () => {
     shell(`${COPY}; mv copy/etc-* copy/etc-2020; ${COPY}`);
     expect(shell('ls -d copy/etc-*').stdout.trim()).toBe('copy/etc-2020');

@@ -88,8 +88,17 @@ describe('conclave backup --nightly', () => {
     expect(await conclave({ folder }, 'backup', '--verify', name)).toContain('It includes 1 file');
 
     expect(await untilReported('saved')).toMatchObject({ sharesDisk: true, overdue: null });
-    expect(await conclave.report(cluster, 'doctor')).toContain(
-      `n1: the nightly backups in ${folder} share the node's`,
+    expect(await conclave.report(cluster, 'doctor')).toContain('Backups are not copied');
+  });
+
+  it("reports the receipt of a copy, which ends doctor's reminder", async () => {
+    const receipt = join(folder, 'last-copy');
+    writeFileSync(receipt, '');
+    await conclave.quietly(cluster, 'backup', '--nightly', folder);
+
+    await until(
+      'doctor knows of the copy',
+      async () => !(await conclave.report(cluster, 'doctor')).includes('not copied'),
     );
   });
 

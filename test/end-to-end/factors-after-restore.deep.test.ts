@@ -47,10 +47,10 @@ describe('conclave restore', () => {
     expect(await cli('users list')).toMatch(/^ann .* second factor\nben .*\d$/m);
   });
 
-  it('doctor names the account without a factor, and fails', async () => {
-    const { code, stdout } = await conclave.attempt(cluster, 'doctor');
-    expect(stdout).toMatch(/^A second factor is required, .*: ben\. /m);
-    expect([code, stdout.includes('Nothing to do')]).toEqual([1, false]);
+  it('doctor names the account without a factor as still to set up', async () => {
+    const stdout = await conclave.report(cluster, 'doctor');
+    expect(stdout).toMatch(/^Still to set up:\n(- .*\n)*- A second factor is required, .*: ben\. /m);
+    expect(stdout).not.toContain('Nothing to do');
   });
 
   it('still demands single sign-on of all accounts, and without that a code', async () => {

@@ -114,7 +114,10 @@ describe('conclave doctor', () => {
     expect(stderr).toBe('');
     // On a busy machine, the nodes may report warnings.
     // So both outcomes are allowed, but the exit code must agree with the output.
-    expect(code === 0).toBe(stdout.startsWith('Nothing to do: all 3 nodes are healthy'));
+    expect(code === 0).toBe(stdout.startsWith('Nothing is broken: all 3 nodes are healthy'));
+    expect(stdout).toMatch(
+      /^Still to set up:\n- The chat has no administrator.*\n- No alarm leaves the chat/m,
+    );
     expect(stdout).toContain('Not known yet: when the disks of n1, n2 and n3 will be full');
     expect(stdout).not.toContain('differs between nodes');
   });

@@ -10,7 +10,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isWithin } from '../../config/folders.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import { systemCode } from '../../disk/disk.ts';
-import { announceNightlyRun, writeNightlyReport } from '../../node/backups/nightly-report.ts';
+import {
+  COPY_RECEIPT_FILE,
+  announceNightlyRun,
+  writeNightlyReport,
+} from '../../node/backups/nightly-report.ts';
 import type { NightlyBackupStatus } from '../../status/nightly-backup.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { runningNodes } from '../api/one-cluster.ts';
@@ -34,7 +38,7 @@ import {
 import { absolutePath } from './backup-paths.ts';
 
 export interface NightlyOptions extends ClusterOptions {
-  /** The operator copies the folder to another machine, so it may share the node's disk. */
+  /** The operator copies the folder to another machine by their own means. */
   readonly copiedElsewhere?: boolean;
 }
 
@@ -208,6 +212,7 @@ function reportOf(
   return {
     ...result,
     sharesDisk: statSync(folder).dev === statSync(dataDir).dev,
+    copiedAt: statSync(join(folder, COPY_RECEIPT_FILE), { throwIfNoEntry: false })?.mtime.toISOString(),
     overdue: expiredBackups(backups, { nowMs, clusterId })[0]?.name ?? spared ?? null,
     future: futureBackup(backups, nowMs)?.name,
   };

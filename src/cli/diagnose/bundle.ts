@@ -17,7 +17,8 @@ import { RECENT_LINES, isAboutNode, savedLog } from '../../node/monitoring/recen
 import { THIS_RELEASE } from '../../node/release.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 import { fetchJson } from './compare-settings.ts';
-import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
+import { diagnose, type Diagnosis, type DoctorOptions } from './doctor.ts';
+import { report } from './findings.ts';
 import { formatLogLine } from '../node/node-log.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, explainError, printLines, systemdTemplate, withoutColours } from '../output.ts';

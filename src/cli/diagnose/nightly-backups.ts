@@ -2,18 +2,17 @@
 
 import { join } from 'node:path';
 import { durationText } from '../../base/duration-text.ts';
-import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
+import { COPY_RECEIPT_FILE, NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture, type NightlyBackupStatus } from '../../status/nightly-backup.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
+import { NIGHTLY_COMMANDS } from '../setup/nightly-timer.ts';
 import { groupByMessage } from './cluster-health.ts';
+import type { Findings } from './findings.ts';
 
 const GUIDE = 'docs/guides/backups.md';
 
 /** Checks each machine by itself, so that one machine's backups do not hide another's failures. Pure. */
-export function checkNightlyBackups(
-  up: readonly NodeStatus[],
-  nowMs: number,
-): Readonly<Record<'toDo' | 'unknown' | 'known', readonly string[]>> {
+export function checkNightlyBackups(up: readonly NodeStatus[], nowMs: number): Findings {
   // Runs one check on each node that has a report. Nodes with the same result share a sentence.
   const sentences = (check: (report: NightlyBackupStatus) => readonly string[]): readonly string[] =>
     groupByMessage(up, ({ nightlyBackup }) => (nightlyBackup === null ? [] : check(nightlyBackup)));
@@ -23,10 +22,9 @@ export function checkNightlyBackups(
       ...sentences((report) => missedBackup(report, nowMs)),
       ...sentences((report) => futureDate(report, nowMs)),
       ...sentences(overdueBackup),
-      ...sentences(unprotectedBackups),
+      ...sentences(stoppedCopy),
     ],
     unknown: [],
-    known: sentences(copiedBackups),
   };
 }
 
@@ -91,23 +89,32 @@ function overdueBackup({ folder, overdue }: NightlyBackupStatus): readonly strin
   ];
 }
 
-function unprotectedBackups({
-  folder,
-  sharesDisk,
-  isCopiedElsewhere,
-}: NightlyBackupStatus): readonly string[] {
-  if (!sharesDisk || isCopiedElsewhere) return [];
+/** Warns if deploy/copy-backups.sh has fetched this folder before, but not lately. */
+function stoppedCopy({ at, folder, copiedAt }: NightlyBackupStatus): readonly string[] {
+  // Each run looks at the receipt, so its age is known only as of then.
+  if (copiedAt === undefined || Date.parse(at) - Date.parse(copiedAt) < MAX_BACKUP_AGE_MS) return [];
   return [
-    `the nightly backups in ${folder} share the node's disk, and would be lost with it. ` +
-      'Move them to another disk and set BACKUP_FOLDER in /etc/conclave/backup.env, ' +
-      `or copy them off the machine every night and set BACKUP_OPTIONS=--copied-elsewhere there (${GUIDE}). ` +
-      'Then run: systemctl start conclave-backup',
+    `the nightly backups were last copied off the machine at ${copiedAt}. Run copy-backups.sh on the other machine to see why. ` +
+      `If you have ended those copies, delete ${join(folder, COPY_RECEIPT_FILE)}. Then run: systemctl start conclave-backup`,
   ];
 }
 
-function copiedBackups({ folder, sharesDisk, isCopiedElsewhere }: NightlyBackupStatus): readonly string[] {
-  if (!sharesDisk || !isCopiedElsewhere) return [];
-  return [
-    `the nightly backups in ${folder} share the node's disk. Conclave cannot check your copies of them`,
-  ];
+/** Checks that backups are made and copied. Each has the whole chat, so one machine is enough. Pure. */
+export function checkBackupSetUp(nodes: readonly NodeStatus[]): Findings {
+  const reports = nodes.flatMap(({ nightlyBackup }) => nightlyBackup ?? []);
+  const isVerified = reports.some(({ copiedAt }) => copiedAt !== undefined);
+  const isDeclared = reports.some(({ isCopiedElsewhere }) => isCopiedElsewhere);
+
+  const toSetUp: string[] = [];
+  if (reports.length === 0)
+    toSetUp.push(
+      `No machine makes nightly backups. Without systemd, see ${GUIDE}. Otherwise run on each: ${NIGHTLY_COMMANDS.join(' && ')}`,
+    );
+  if (!isVerified && !isDeclared)
+    toSetUp.push(
+      `Backups are not copied off the machines, and would be lost with them. Fetch them with copy-backups.sh, or declare your own copies (${GUIDE}). The next nightly backup notices either`,
+    );
+
+  const known = isDeclared && !isVerified ? ['Conclave cannot check your copies of the nightly backups'] : [];
+  return { toDo: [], toSetUp, unknown: [], known };
 }

@@ -17,6 +17,8 @@ import { NIGHTLY_OUTCOMES, type NightlyBackupStatus } from '../../status/nightly
 import { OWN_CLOCKS } from '../clocks.ts';
 
 export const NIGHTLY_REPORT_FILE = 'nightly-backup.json';
+/** deploy/copy-backups.sh writes this file into the folder of the backups, once it has verified its copy. */
+export const COPY_RECEIPT_FILE = 'last-copy';
 
 const Report = z.object({
   at: z.iso.datetime(),
@@ -24,6 +26,7 @@ const Report = z.object({
   folder: z.string(),
   sharesDisk: z.boolean(),
   isCopiedElsewhere: z.boolean(),
+  copiedAt: z.iso.datetime().optional(),
   overdue: z.string().nullable(),
   future: z.string().optional(),
   wasKilled: z.boolean().optional(),

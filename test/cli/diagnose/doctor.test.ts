@@ -1,6 +1,6 @@
 /*
- * `conclave doctor` examines the nodes' status and settings. Its findings are `toDo` (problems), `unknown`
- * (things that it could not check) and `known` (suggestions that are no failure).
+ * `conclave doctor` examines the nodes' status and settings. Its findings are `toDo` (what is broken),
+ * `toSetUp`, `unknown` (things that it could not check) and `known` (information).
  *
  * `up` and `down` build a node's answer to a status query. In a status, `disk.shrunk` is the recent loss of
  * free space, `files.mostBytes` is the limit for all uploads, and `slowSyncMs` is the 99th percentile of the
@@ -11,13 +11,9 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import {
-  examine,
-  report,
-  unlinkedNote,
-  type Examination,
-  type Findings,
-} from '../../../src/cli/diagnose/doctor.ts';
+import { unlinkedNote } from '../../../src/cli/diagnose/doctor.ts';
+import { examine, type Examination } from '../../../src/cli/diagnose/examine.ts';
+import { report, type Findings } from '../../../src/cli/diagnose/findings.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
 import type { MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { down, up } from './node-answers.ts';
@@ -42,6 +38,24 @@ const membersAt = (host: string, ids: readonly string[]): readonly MemberStatus[
 const IDS = ['n1', 'n2', 'n3'];
 const members = membersAt('127.0.0.1', IDS);
 
+const NIGHTLY = {
+  at: daysFromNow(-0.5),
+  outcome: 'saved',
+  folder: '/mnt/b',
+  sharesDisk: true,
+  isCopiedElsewhere: false,
+  copiedAt: daysFromNow(-1),
+  overdue: null,
+} as const;
+
+const SET_UP = {
+  administrators: 1,
+  administratorsWithAddress: 1,
+  isFirstInvitationOpen: false,
+  isEmailOn: true,
+  raisesAlarms: true,
+};
+
 const HEALTHY: Partial<NodeStatus> = {
   members,
   startedAt: daysFromNow(-30),
@@ -51,6 +65,7 @@ const HEALTHY: Partial<NodeStatus> = {
   certificateEndsAt: daysFromNow(60),
   openFiles: { limit: 65_536, clients: 20_000 },
   backupAt: daysFromNow(-1),
+  nightlyBackup: NIGHTLY,
   backupsKnownSince: daysFromNow(-30),
 };
 
@@ -71,6 +86,7 @@ const runDoctor = (changes: Partial<Examination> = {}): Findings =>
     members,
     config: null,
     settings: [],
+    setUp: SET_UP,
     nowMs: Date.parse(NOW),
     ...changes,
   });
@@ -78,6 +94,13 @@ const runDoctor = (changes: Partial<Examination> = {}): Findings =>
 /** The problems that the doctor reports when `changes` are applied to n1. */
 const toDo = (changes: Partial<NodeStatus>): readonly string[] =>
   runDoctor({ answers: answersWithN1(changes) }).toDo;
+
+/** What is still to set up, in a cluster in which nothing may be broken. */
+function toSetUp(changes: Partial<Examination>): readonly string[] {
+  const findings = runDoctor(changes);
+  expect(findings.toDo).toEqual([]);
+  return findings.toSetUp ?? [];
+}
 
 const noColours = (_style: unknown, text: string): string => text;
 
@@ -97,11 +120,11 @@ describe('conclave doctor', () => {
     expect(runDoctor({ answers: undecided })).toEqual({
       toDo: [],
       unknown: [],
-      known: [expect.stringContaining('conclave push on')],
+      toSetUp: [expect.stringContaining('conclave push on')],
     });
 
     // If only one node reports it, there is no suggestion.
-    expect(runDoctor({ answers: answersWithN1({ pushUndecided: true }) }).known).toBeUndefined();
+    expect(runDoctor({ answers: answersWithN1({ pushUndecided: true }) }).toSetUp).toBeUndefined();
   });
 
   it("includes the nodes' own warnings", () => {
@@ -172,10 +195,10 @@ describe('conclave doctor', () => {
     const smallDisk = { ...HEALTHY, disk, files: { count: 1, bytes: GB, missing: 0, mostBytes: 10 * GB } };
     const fullDisk = { ...smallDisk, diskFull: true, disk: { ...disk, freeBytes: 0 } };
     // n1's disk is full, and n2's is not, so n3 decides whether a majority can store a change.
-    const advice = (third: Partial<NodeStatus>): string =>
-      runDoctor({
-        answers: [up('n1', fullDisk), up('n2', { ...smallDisk, role: 'leader' }), up('n3', third)],
-      }).toDo.join('\n');
+    const advice = (third: Partial<NodeStatus>): string => {
+      const answers = [up('n1', fullDisk), up('n2', { ...smallDisk, role: 'leader' }), up('n3', third)];
+      return report(runDoctor({ answers }), answers, noColours);
+    };
     expect(advice(smallDisk)).toContain('conclave limits');
     expect(advice(fullDisk)).toContain('read-only: disk full on n1 and n3');
     expect(advice(fullDisk)).not.toContain('conclave limits');
@@ -193,14 +216,14 @@ describe('conclave doctor', () => {
     // Files may exceed their limit by an eighth, so 11.25 − 3 = 8.25 GB more can arrive. The disk has room
     // for 3 + 5 GB of files, less 1 GB for the log. 5,900 MiB and its eighth fit into those 7 GB.
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
-    const toDoWith = (ofN1: NodeStatus['disk']): readonly string[] =>
-      runDoctor({ answers: answers.with(0, up('n1', { ...HEALTHY, disk: ofN1, files: storedFiles })) }).toDo;
-    expect(toDoWith(disk)).toEqual([
+    const toSetUpWith = (ofN1: NodeStatus['disk']): readonly string[] =>
+      toSetUp({ answers: answers.with(0, up('n1', { ...HEALTHY, disk: ofN1, files: storedFiles })) });
+    expect(toSetUpWith(disk)).toEqual([
       'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
     ]);
 
     // Here the limit that fits would be below the 3 GB that are stored.
-    expect(toDoWith({ ...disk, freeBytes: 1.2 * GB })).toEqual([
+    expect(toSetUpWith({ ...disk, freeBytes: 1.2 * GB })).toEqual([
       expect.stringMatching(
         /Use a larger disk or free up space\. A limit that fits this disk would delete the oldest files$/,
       ),
@@ -247,21 +270,21 @@ describe('conclave doctor', () => {
   });
 
   it('reports a low limit on open files', () => {
-    expect(toDo({ openFiles: { limit: 1_024, clients: 640 } })[0]).toContain(
+    expect(toSetUp({ answers: answersWithN1({ openFiles: { limit: 1_024, clients: 640 } }) })[0]).toContain(
       'n1: the limit of 1024 open files allows only 640 clients',
     );
     // Here the configuration limits the clients, not the system.
-    expect(toDo({ openFiles: { limit: 20_000, clients: 500 } })).toEqual([]);
+    expect(toSetUp({ answers: answersWithN1({ openFiles: { limit: 20_000, clients: 500 } }) })).toEqual([]);
   });
 
   it('reports an even number of voters', () => {
-    expect(runDoctor({ members: membersAt('127.0.0.1', [...IDS, 'n4']) }).toDo).toEqual([
+    expect(toSetUp({ members: membersAt('127.0.0.1', [...IDS, 'n4']) })).toEqual([
       '4 voting nodes tolerate no more failures than 3. Add or remove a node: npx --no conclave members --help',
     ]);
   });
 
   it('says that two voters stop if either one does', () => {
-    expect(runDoctor({ members: membersAt('127.0.0.1', ['n1', 'n2']) }).toDo).toContainEqual(
+    expect(toSetUp({ members: membersAt('127.0.0.1', ['n1', 'n2']) })).toContainEqual(
       expect.stringContaining('With two voting nodes, the chat stops if either one does'),
     );
   });
@@ -284,7 +307,7 @@ describe('conclave doctor', () => {
         '/srv/chat/cluster.config.json',
       );
     const ircFindings = (ids: readonly string[]) =>
-      runDoctor({ config: withIrc(ids) }).toDo.filter((line) => line.includes('IRC'));
+      toSetUp({ config: withIrc(ids) }).filter((line) => line.includes('IRC'));
     expect(ircFindings([])).toEqual([]);
     expect(ircFindings(IDS)).toEqual([]);
     expect(ircFindings(['n1', 'n2'])).toEqual([
@@ -332,7 +355,7 @@ describe('conclave doctor', () => {
   );
 
   it('reports a data folder that is a mount point', () => {
-    expect(runDoctor({ answers: answersWith({ folderIsMountPoint: true }) }).toDo[0]).toMatch(
+    expect(toSetUp({ answers: answersWith({ folderIsMountPoint: true }) })[0]).toMatch(
       /^n1: the data folder is a mount point.* at dataDir/,
     );
   });
@@ -426,6 +449,76 @@ describe('conclave doctor', () => {
     expect(runDoctor({ config }).toDo).toEqual([
       '/srv/cluster.config.json is out of date: add n2 and n3, remove n4',
     ]);
+  });
+});
+
+describe('what conclave doctor finds still to set up', () => {
+  const NOT_COPIED = { ...NIGHTLY, copiedAt: undefined };
+  const withUrl = (publicUrl: string | null) => ({
+    settings: [{ of: 'n1', settings: { publicUrl: { n1: publicUrl } } }],
+  });
+
+  it.each<[string, Partial<Examination>, RegExp]>([
+    ['HTTPS', withUrl(null), /^n1: the page has no HTTPS/],
+    ['HTTPS at a proxy', withUrl('http://chat.example.com'), /^n1: the page has no HTTPS/],
+    [
+      'an administrator',
+      { setUp: { ...SET_UP, administrators: 0 } },
+      /no administrator\. Choose .* grant-admin/,
+    ],
+    [
+      'the first sign-up',
+      { setUp: { ...SET_UP, administrators: 0, isFirstInvitationOpen: true } },
+      /the link that init/,
+    ],
+    ['email', { setUp: { ...SET_UP, isEmailOn: false } }, /^No alarm leaves the chat.* email setup/],
+    [
+      'an address',
+      { setUp: { ...SET_UP, administratorsWithAddress: 0 } },
+      /^No alarm leaves the chat.* set-email/,
+    ],
+    ['what older nodes do not report', { setUp: null }, /^No node said whether/],
+    [
+      'a copy, even of a second disk',
+      { answers: answersWith({ nightlyBackup: { ...NOT_COPIED, sharesDisk: false } }) },
+      /^Backups are not copied/,
+    ],
+  ])('includes %s, and then is not "Nothing to do"', (_title, changes, step) => {
+    expect(toSetUp(changes)).toEqual([expect.stringMatching(step)]);
+    expect(report(runDoctor(changes), answersWithN1(), noColours)).toMatch(
+      /^Nothing is broken: all 3 nodes are healthy .*\n\nStill to set up:\n- .*$/,
+    );
+  });
+
+  it('includes backups in a chat that has never had one, however old it is', () => {
+    expect(toSetUp({ answers: answersWith({ backupAt: null, nightlyBackup: null }) })).toEqual([
+      expect.stringMatching(/^No machine makes nightly backups.* conclave-backup\.timer/),
+      expect.stringMatching(/^Backups are not copied/),
+    ]);
+  });
+
+  it('omits HTTPS behind a proxy, and copies that one machine has or an operator has declared', () => {
+    const declared = answersWith({ nightlyBackup: { ...NOT_COPIED, isCopiedElsewhere: true } });
+    expect(toSetUp(withUrl('https://chat.example.com'))).toEqual([]);
+    expect(toSetUp({ answers: answersWithN1({ nightlyBackup: NOT_COPIED }) })).toEqual([]);
+    expect(runDoctor({ answers: declared })).toEqual({
+      toDo: [],
+      unknown: [],
+      known: [expect.stringContaining('cannot check your copies')],
+    });
+  });
+
+  it('follows what is broken, and omits backups while a node that may make them is down', () => {
+    const answers = answersWith({ nightlyBackup: null }).with(2, down('n3'));
+    const findings = runDoctor({ answers, setUp: { ...SET_UP, isEmailOn: false } });
+    expect(report(findings, answers, noColours)).toMatch(
+      /^Broken:\nn3: .*\n\nStill to set up:\n- No alarm .*$/,
+    );
+  });
+
+  it('leaves out alarms that the rules lack, but mentions them', () => {
+    const findings = runDoctor({ setUp: { ...SET_UP, raisesAlarms: false } });
+    expect(findings).toEqual({ toDo: [], unknown: [], known: [expect.stringContaining('raises no alarms')] });
   });
 });
 

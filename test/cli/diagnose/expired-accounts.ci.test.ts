@@ -2,7 +2,8 @@
 
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { readAsOperator } from '../../../src/cli/admin/people.ts';
-import { diagnose, type Findings } from '../../../src/cli/diagnose/doctor.ts';
+import { diagnose } from '../../../src/cli/diagnose/doctor.ts';
+import type { Findings } from '../../../src/cli/diagnose/findings.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 
 vi.mock('../../../src/cli/admin/people.ts', { spy: true });

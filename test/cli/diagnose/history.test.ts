@@ -11,7 +11,8 @@ import {
   historySize,
   keepChanges,
 } from '../../../src/cli/diagnose/history.ts';
-import { examine, report } from '../../../src/cli/diagnose/doctor.ts';
+import { examine } from '../../../src/cli/diagnose/examine.ts';
+import { report } from '../../../src/cli/diagnose/findings.ts';
 import { nearLimits } from '../../../src/cli/diagnose/near-limits.ts';
 import { KEEP_HISTORY } from '../../../src/config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';

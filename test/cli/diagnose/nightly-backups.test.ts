@@ -24,8 +24,8 @@ const check = (changes: Partial<NightlyBackupStatus>) =>
   );
 
 describe('the checks of doctor on nightly backups', () => {
-  it('find nothing if the backups are on another disk', () => {
-    expect(check({})).toEqual({ toDo: [], unknown: [], known: [] });
+  it('find nothing after a run that has saved its backup, and one missed copy', () => {
+    expect(check({ copiedAt: '2026-12-28T07:00:00.000Z' })).toEqual({ toDo: [], unknown: [] });
   });
 
   it.each<[Partial<NightlyBackupStatus>, RegExp]>([
@@ -37,15 +37,8 @@ describe('the checks of doctor on nightly backups', () => {
     [{ at: '2027-12-30T03:00:00.000Z' }, /^n2: .* dated in the future \(2027-12-30.* Check the clocks/],
     [{ future: 'next.backup' }, /^n2: \/mnt\/b\/next\.backup is dated in the future/],
     [{ overdue: 'old.backup' }, /^n2: \/mnt\/b\/old\.backup keeps deleted text beyond a week/],
-    [{ sharesDisk: true }, /^n2: .* share the node's disk.*BACKUP_FOLDER.*--copied-elsewhere/],
+    [{ copiedAt: '2026-12-27T07:00:00.000Z' }, /^n2: .* last copied .* 2026-12-27.* \/mnt\/b\/last-copy/],
   ])('warn about the one machine with %j, and give the fix', (changes, warning) => {
     expect(check(changes).toDo).toEqual([expect.stringMatching(warning)]);
-  });
-
-  it('only mention a shared disk if the backups are copied elsewhere', () => {
-    expect(check({ sharesDisk: true, isCopiedElsewhere: true })).toMatchObject({
-      toDo: [],
-      known: [expect.stringContaining("share the node's disk")],
-    });
   });
 });

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../src/base/units.ts';
 import { stepsBeforeUpgrade } from '../../../src/cli/admin/change-cluster.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
-import { examine } from '../../../src/cli/diagnose/doctor.ts';
+import { examine } from '../../../src/cli/diagnose/examine.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import type { SwitchStatus } from '../../../src/status/rules-switch.ts';
 import { memberOf } from '../admin/member-fixtures.ts';

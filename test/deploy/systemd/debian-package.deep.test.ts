@@ -179,12 +179,10 @@ describe.runIf(skipReason === null)(
       }
     });
 
-    it('init --start has turned on nightly backups, and doctor warns that they share the disks', async () => {
+    it('init --start has turned on nightly backups, and doctor says that they are not copied', async () => {
       for (const [machine] of nodeMachines()) expect(await timerState(machine)).toBe('enabled active');
       expect(await m1.run(`conclave backup --verify ${BACKUPS}/*.backup`)).toContain('is complete');
-      expect((await m1.attempt('conclave doctor')).output).toContain(
-        `n1, n2 and n3: the nightly backups in ${BACKUPS} share the node's disk`,
-      );
+      expect((await m1.attempt('conclave doctor')).output).toContain('Backups are not copied');
     });
 
     it('a nightly backup is skipped without its disk or the reserve, and doctor names that machine', async () => {

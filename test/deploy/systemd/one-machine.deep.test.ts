@@ -159,20 +159,20 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
       expect(await m1.run('conclave users show ann')).toContain('role=administrator');
     });
 
-    it('doctor warns about the backups until they are copied, and then has nothing to do', async () => {
+    it('doctor lists the copy of the backups until a nightly run has seen its receipt', async () => {
       // The test's clients sign up without an invitation.
       await m1.run('conclave users registration open');
       files = await outside.run(client('files.mjs', 'send', m1));
       expect(files.split('\n')).toHaveLength(5);
-      expect((await m1.attempt('conclave doctor')).output).toContain("share the node's disk");
+      expect((await m1.attempt('conclave doctor')).output).toContain('Backups are not copied');
 
       // The machine has neither cron nor a mail server.
       await outside.run('mkdir -p /etc/cron.d && ln -s /bin/true /usr/sbin/sendmail');
       await type(commandsOf(SECTIONS.copy));
 
-      // Doctor rightly complains if the test machine's disk, which is in memory, is too small for the files.
-      await m1.run('conclave limits filesMB=100');
-      await until('doctor has nothing to do', async () => (await m1.attempt('conclave doctor')).code === 0);
+      await m1.run('systemctl start conclave-backup');
+      await until('nothing is broken', async () => (await m1.attempt('conclave doctor')).code === 0);
+      expect(await m1.run('conclave doctor')).not.toContain('Backups are not copied');
       await type(commandsOf(SECTIONS.check));
     });
 

@@ -115,6 +115,7 @@ export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   'POST /password-links': request(({ http }) =>
     http('POST', '/password-links', { names: Array.from({ length: 100 }, (_, at) => person(1 + at)) }),
   ),
+  'GET /set-up': request(({ http }) => http('GET', '/set-up')),
   'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
   'GET /webhooks/refusals': request(({ http }) => http('GET', '/webhooks/refusals')),
   'GET /login/expired': request(({ http }) => http('GET', '/login/expired')),

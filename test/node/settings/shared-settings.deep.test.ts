@@ -17,7 +17,7 @@ import {
   redundantSettings,
   settingsOfNodes,
 } from '../../../src/cli/diagnose/compare-settings.ts';
-import { examine } from '../../../src/cli/diagnose/doctor.ts';
+import { examine } from '../../../src/cli/diagnose/examine.ts';
 import { sendOperatorCommand } from '../../../src/cli/admin/people.ts';
 import { parseChanges } from '../../../src/cli/admin/settings.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';

@@ -29,6 +29,7 @@ import {
   toDetailedUser,
   type ExportPage,
 } from './person-export.ts';
+import { addSetUpRoute } from './set-up-route.ts';
 import { addSsoOnlyRoute } from './sso-only-route.ts';
 import { addSsoSecretRoute } from './sso-secret-route.ts';
 import { addTeamInvitationRoute } from './team-invitation-route.ts';
@@ -52,6 +53,7 @@ export function addPeopleRoutes(
   addSsoSecretRoute(app, requests);
   addSsoOnlyRoute(app, requests, source, admin);
   addPasswordLinkRoutes(app, { requests, source, admin });
+  addSetUpRoute(app, source);
   addShortReads(app, source);
   addListRoutes(app, source);
   addAccountReads(app, source);

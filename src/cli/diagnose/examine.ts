@@ -1,0 +1,220 @@
+/*
+ * Runs the checks of `conclave doctor` on what it has collected, without I/O, and sorts their results into
+ * the kinds of `Findings`. A check returns one sentence per finding, and nothing if all is well.
+ */
+
+import { durationText } from '../../base/duration-text.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { DAY_MS } from '../../base/units.ts';
+import type { WebhookSummary } from '../../chat/views/people-views.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import type { WaysIn } from '../../config/ways-in.ts';
+import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
+import type { SetUpFacts } from '../../transport/http/admin/set-up-route.ts';
+import { isUnreadable, type NodeAnswer } from '../api/query-node.ts';
+import { commandToStart } from '../output.ts';
+import { checkBackups } from './backup-age.ts';
+import { closedAccounts } from './closed-accounts.ts';
+import { groupByMessage, judgeCluster } from './cluster-health.ts';
+import { differentSettings, redundantSettings, type SettingsReport } from './compare-settings.ts';
+import { checkDisks, checkFiles } from './disks.ts';
+import { checkExposure, checkGuests, missingHttps, refusedAtOwnUrl } from './exposure.ts';
+import type { Findings } from './findings.ts';
+import { historyFull, historyRetention, historySize, mostUpToDate } from './history.ts';
+import { lastRefusal, nearLimits, type SpaceUsers } from './near-limits.ts';
+import { checkBackupSetUp, checkNightlyBackups } from './nightly-backups.ts';
+import { nodeJsAdvice } from './node-js-support.ts';
+import {
+  alarmsNote,
+  chatSteps,
+  evenVoterCount,
+  machineSteps,
+  missingIrcPorts,
+  undecidedPush,
+} from './set-up.ts';
+import { splitClusterAdvice } from './split-clusters.ts';
+import { compareSecrets, restartHints, secretHints } from './status-hints.ts';
+import { reportSwitch } from './switch-report.ts';
+
+/** The data that `conclave doctor` collects for its checks. */
+export interface Examination extends WaysIn {
+  readonly answers: readonly NodeAnswer[];
+  readonly members: readonly MemberStatus[];
+  /** The local configuration; null if the command uses none. */
+  readonly config: ClusterConfig | null;
+  /** Each node's response to `/settings`. */
+  readonly settings: readonly SettingsReport[];
+  /** All webhooks; missing if the command is not allowed to list them. */
+  readonly webhooks?: readonly WebhookSummary[];
+  /** Problems with the external services that nodes call, one sentence each. */
+  readonly externalProblems?: readonly string[];
+  /** Null if no node has reported them. */
+  readonly setUp?: SetUpFacts | null;
+  readonly spaceUsers?: SpaceUsers;
+  readonly nowMs: number;
+}
+
+/** Returns the status of each node that responded. */
+const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
+  answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+
+/**
+ * How many days before a certificate expires the warnings start: 21 for this command, and 7 for the node's
+ * own alarm. In those last days, this command shows the node's alarm instead of a warning of its own.
+ */
+const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
+const SLOW_SYNC_MS = 250;
+
+/** Runs all checks on the collected status and configuration. Pure. */
+export function examine(examination: Examination): Findings {
+  const { answers, settings, setUp } = examination;
+  const up = runningNodes(examination);
+  const verdict = judgeCluster(answers);
+  const outageText =
+    splitClusterAdvice(up) === null
+      ? 'The cluster does not accept messages'
+      : 'Users are split across clusters';
+
+  const sections: readonly Findings[] = [
+    checkDisks(up),
+    checkFiles(up, verdict),
+    checkBackups(up, examination.nowMs),
+    checkNightlyBackups(up, examination.nowMs),
+    // A node that is down may be the one that makes or copies the backups.
+    ...(up.length === answers.length ? [checkBackupSetUp(up)] : []),
+  ];
+  const information = [
+    ...checkExposure(examination),
+    ...sections.flatMap((section) => section.known ?? []),
+    ...redundantSettings(settings),
+    ...reportSwitch(answers).hints,
+    ...historySize(up),
+    // Retention is reported as information, because some organizations must delete messages.
+    ...historyRetention(up),
+    ...alarmsNote(setUp ?? null),
+    // This is only information, because the exit code must not change with the date.
+    ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
+  ];
+
+  // A chat that deletes its oldest data stays near its limits by design, so there it is only a warning.
+  const near = nearLimits(up, examination.spaceUsers ?? {});
+  const refuses = mostUpToDate(up)?.whenFull === 'refuse' || lastRefusal(up) !== undefined;
+  const warnings = [...(refuses ? [] : near), ...checkGuests(examination)];
+
+  const toSetUp = [
+    ...missingHttps(examination),
+    ...(setUp === undefined ? [] : chatSteps(setUp)),
+    ...sections.flatMap((section) => section.toSetUp ?? []),
+    ...evenVoterCount(examination.members),
+    ...missingIrcPorts(examination.config),
+    ...machineSteps(up),
+    ...undecidedPush(up),
+  ];
+
+  return {
+    toDo: [
+      ...unreachableNodes(examination),
+      // With nodes that reject the key or are too old, the cluster may work although it seems down.
+      ...(verdict.healthy || answers.some(isUnreadable) ? [] : [`${outageText}: ${verdict.line}`]),
+      ...secretHints(answers),
+      ...verdict.warnings,
+      ...compareSecrets(up).hints,
+      ...restartHints(up),
+      ...differentVersions(examination),
+      ...outdatedFile(examination),
+      ...differentSettings(settings, up),
+      ...closedAccounts(examination, up),
+      ...refusedAtOwnUrl(examination),
+      ...groupByMessage(up, ({ certificateEndsAt }) =>
+        certificateEndsAt === null ? [] : checkCertificate(Date.parse(certificateEndsAt) - examination.nowMs),
+      ),
+      ...groupByMessage(up, ({ slowSyncMs }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
+      ...sections.flatMap(({ toDo }) => toDo),
+      ...historyFull(up),
+      ...(refuses ? near : []),
+      ...abandonedWebhooks(examination.webhooks ?? []),
+      ...(examination.externalProblems ?? []),
+    ],
+    unknown: [
+      ...sections.flatMap(({ unknown }) => unknown),
+      // `certificateDoubt` explains why some clients may reject a node's TLS certificate.
+      ...groupByMessage(up, ({ certificateDoubt }) =>
+        certificateDoubt === null ? [] : [certificateDoubt],
+      ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
+    ],
+    ...(toSetUp.length === 0 ? {} : { toSetUp }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+    ...(information.length === 0 ? {} : { known: information }),
+  };
+}
+
+function unreachableNodes(examination: Examination): readonly string[] {
+  const { answers } = examination;
+  const up = runningNodes(examination);
+  return answers.flatMap((answer) => {
+    if (answer.kind === 'up') return [];
+    return isUnreadable(answer)
+      ? [`${answer.node}: ${answer.why}`]
+      : [
+          `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`,
+        ];
+  });
+}
+
+function differentVersions(examination: Examination): readonly string[] {
+  const versions = groupByMessage(runningNodes(examination), ({ version }) => [version]);
+  return versions.length < 2
+    ? []
+    : [`The nodes run different versions (${versions.join('; ')}). Install the newest one on all machines`];
+}
+
+/** Compares the local configuration file with the cluster's members. Nodes check their own files. */
+function outdatedFile(examination: Examination): readonly string[] {
+  const { config, members } = examination;
+  if (config === null || members.length === 0) return [];
+  // With several clusters, `members` are those of only one, which may be the wrong one.
+  if (splitClusterAdvice(runningNodes(examination)) !== null) return [];
+  // A node that uses this same file has already reported the difference.
+  if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
+    return [];
+
+  const configured = new Set<string>(config.nodes.map(({ id }) => id));
+  const missing = members.filter(({ id }) => !configured.has(id)).map(({ id }) => id);
+  const formerMembers = [...configured].filter((id) => members.every((member) => member.id !== id));
+  const fixes = [
+    ...(missing.length === 0 ? [] : [`add ${joinWithAnd(missing)}`]),
+    ...(formerMembers.length === 0 ? [] : [`remove ${joinWithAnd(formerMembers)}`]),
+  ];
+  return fixes.length === 0 ? [] : [`${config.file} is out of date: ${fixes.join(', ')}`];
+}
+
+function checkCertificate(remainingMs: number): readonly string[] {
+  const days = remainingMs / DAY_MS;
+  return days > CERTIFICATE_DAYS.alarm && days <= CERTIFICATE_DAYS.doctor
+    ? [`the TLS certificate expires in ${durationText(remainingMs)}. Renew it`]
+    : [];
+}
+
+function slowSyncs(slowSyncMs: number): readonly string[] {
+  return slowSyncMs <= SLOW_SYNC_MS
+    ? []
+    : [
+        `1% of disk writes take longer than ${SLOW_SYNC_MS} ms, which delays messages. Check what else uses the disk, or use a faster one`,
+      ];
+}
+
+/**
+ * Lists webhooks whose creator is deleted, locked out, or no longer in the room, and still knows the URL.
+ * Pure.
+ */
+const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
+  webhooks
+    // `madeBy` is the creator's present role in the room.
+    .filter(({ madeBy }) => madeBy === 'nobody-there')
+    .map(({ room, name, by: creator }) => {
+      const hookArguments = `${room.slice(1)} ${name}`;
+      return (
+        `The webhook ${name} in ${room} has no owner: ${creator} created it, knows its URL, and is banned, deleted or no longer in the room. ` +
+        `To change its URL: npx --no conclave webhooks create ${hookArguments}. To delete it: npx --no conclave webhooks delete ${hookArguments}`
+      );
+    });
