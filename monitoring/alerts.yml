@@ -173,7 +173,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
-          description: 'Renew it, and replace the files that "tls" in the configuration names. The node reloads them automatically.'
+          description: 'If the cluster orders it, "conclave status" says why that fails. Otherwise renew it, and run "conclave https", or replace the files that "tls" names.'
 
       - alert: ConclaveAlarms
         expr: conclave_alarms > 0

@@ -13,6 +13,7 @@ import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import type { SetUpFacts } from '../../transport/http/admin/set-up-route.ts';
 import { isUnreadable, type NodeAnswer } from '../api/query-node.ts';
 import { commandToStart } from '../output.ts';
+import { addressProblems } from './address-holders.ts';
 import { checkBackups } from './backup-age.ts';
 import { closedAccounts } from './closed-accounts.ts';
 import { groupByMessage, judgeCluster } from './cluster-health.ts';
@@ -125,9 +126,8 @@ export function examine(examination: Examination): Findings {
       ...differentSettings(settings, up),
       ...closedAccounts(examination, up),
       ...refusedAtOwnUrl(examination),
-      ...groupByMessage(up, ({ certificateEndsAt }) =>
-        certificateEndsAt === null ? [] : checkCertificate(Date.parse(certificateEndsAt) - examination.nowMs),
-      ),
+      ...addressProblems(up),
+      ...groupByMessage(up, (status) => checkCertificate(status, examination.nowMs)),
       ...groupByMessage(up, ({ slowSyncMs }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
       ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
@@ -188,7 +188,11 @@ function outdatedFile(examination: Examination): readonly string[] {
   return fixes.length === 0 ? [] : [`${config.file} is out of date: ${fixes.join(', ')}`];
 }
 
-function checkCertificate(remainingMs: number): readonly string[] {
+function checkCertificate(status: NodeStatus, nowMs: number): readonly string[] {
+  // An ordered certificate may be short-lived, and the nodes warn if its renewal fails.
+  if (status.certificateEndsAt === null || status.siteCertificate?.source === 'acme') return [];
+
+  const remainingMs = Date.parse(status.certificateEndsAt) - nowMs;
   const days = remainingMs / DAY_MS;
   return days > CERTIFICATE_DAYS.alarm && days <= CERTIFICATE_DAYS.doctor
     ? [`the TLS certificate expires in ${durationText(remainingMs)}. Renew it`]

@@ -15,6 +15,7 @@ import { readAsOperator, sendOperatorCommand } from '../admin/people.ts';
 import type { AdminRequest } from '../api/admin-request.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { addressProblems, holdersIn } from '../diagnose/address-holders.ts';
 import { printLines } from '../output.ts';
 import { StepError, runStep } from '../setup/system.ts';
 import { HTTP_PROXIES, type CertificateSource, type HttpsPlan } from './https-plan.ts';
@@ -23,6 +24,8 @@ const POLL_EVERY_MS = 250;
 const SETTLE_TIMEOUT_MS = 30_000;
 const ORDER_TIMEOUT_MS = 300_000;
 const HANDSHAKE_TIMEOUT_MS = 2_000;
+/** Machines that do not hear each other claim the address within this time, so one look proves nothing. */
+const ALONE_FOR_MS = 2_000;
 
 const CAUSES = { dns: 'DNS', 'port-80': 'port 80', authority: 'the certificate authority' } as const;
 
@@ -69,22 +72,19 @@ async function startAddress(address: string, hosts: readonly string[], cluster: 
   const unit = `${ADDRESS_UNIT}${address}`;
   for (const host of hosts) runStep(host, `systemctl enable --now ${unit}`);
 
-  // Machines that do not hear each other claim the address within two seconds, so one look proves nothing.
   let aloneSinceMs = Infinity;
-  let holders: readonly string[] = [];
-  await untilNodes(cluster, SETTLE_TIMEOUT_MS, (nodes) => {
+  const settled = await untilNodes(cluster, SETTLE_TIMEOUT_MS, (nodes) => {
     const unchecked = namesOf(nodes.filter(({ floatingAddress }) => floatingAddress?.isChecked !== true));
-    holders = namesOf(nodes.filter(({ floatingAddress }) => floatingAddress?.isHeld === true));
-    const isAlone = unchecked.length === 0 && holders.length === 1;
-    aloneSinceMs = isAlone ? Math.min(aloneSinceMs, performance.now()) : Infinity;
-    if (performance.now() - aloneSinceMs >= 2_000) return null;
+    const [problem = null] =
+      unchecked.length === 0
+        ? addressProblems(nodes)
+        : [`keepalived does not run on ${joinWithAnd(unchecked)}. Read its log there: journalctl -u ${unit}`];
 
-    if (holders.length > 1)
-      return `${joinWithAnd(holders)} all claim ${address}. Allow VRRP, which is IP protocol 112, between the machines.`;
-    const where = unchecked.length === 0 ? 'the machines' : joinWithAnd(unchecked);
-    return `keepalived does not work on ${where}. Read its log there: journalctl -u ${unit} -n 20`;
+    aloneSinceMs = problem === null ? Math.min(aloneSinceMs, performance.now()) : Infinity;
+    if (performance.now() - aloneSinceMs >= ALONE_FOR_MS) return null;
+    return problem ?? `${address} keeps moving between the machines. To see why: journalctl -u ${unit}`;
   });
-  return `${joinWithAnd(holders)} has the address ${address}, and another machine takes it over after a failure.`;
+  return `${joinWithAnd(holdersIn(settled))} has the address ${address}, and another machine takes it over after a failure.`;
 }
 
 export async function setCertificate(source: CertificateSource, cluster: ClusterOptions): Promise<void> {

@@ -230,6 +230,27 @@ describe('conclave doctor', () => {
     ]);
   });
 
+  it.each([
+    [[], /^No running node has 192.0.2.10/],
+    [['n2'], null],
+    [['n1', 'n3'], /^n1 and n3 each have 192.0.2.10. Allow VRRP/],
+  ])('judges a floating address that is held by %j', (holders: readonly string[], problem) => {
+    const answers = IDS.map((id) => {
+      const floatingAddress = { address: '192.0.2.10', isHeld: holders.includes(id), isChecked: true };
+      return up(id, { ...HEALTHY, floatingAddress, role: id === 'n2' ? 'leader' : 'follower' });
+    });
+    expect(runDoctor({ answers }).toDo).toEqual(problem === null ? [] : [expect.stringMatching(problem)]);
+  });
+
+  it.each([
+    ['acme', 0],
+    ['given', 1],
+  ] as const)('asks to renew a certificate with 18 days left only if it was given (%s)', (source, count) => {
+    const siteCertificate = { source, fingerprint: 'AB', isValid: true, order: null };
+    const answers = answersWith({ siteCertificate, certificateEndsAt: daysFromNow(18) });
+    expect(runDoctor({ answers }).toDo).toHaveLength(count);
+  });
+
   it('reports uploaded files that are missing on one node or on all', () => {
     const storedFiles = { count: 3, bytes: 3_000, missing: 1, mostBytes: GB };
     expect(runDoctor({ answers: answersWith({ files: { ...storedFiles, lost: 1 } }) }).toDo[0]).toContain(
