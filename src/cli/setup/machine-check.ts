@@ -5,7 +5,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { lookup } from 'node:dns/promises';
 import { connect, isIP } from 'node:net';
 import { z } from 'zod';
@@ -124,6 +124,10 @@ async function floatingAddressProblems(floating: string, peers: MachineNeeds['re
   if (spawnSync('keepalived', ['--version']).error !== undefined || !existsSync('/usr/bin/curl'))
     problems.push('the floating address needs keepalived and curl. Run there: apt install keepalived curl');
 
+  // Without this right, keepalived would claim the address and never have it.
+  if (!mayChangeAddresses())
+    problems.push('root may not change its addresses. Give this container the capability NET_ADMIN.');
+
   if (neighborOf(floating) === undefined) {
     const subnets = localAddresses().map(({ interfaceName, subnet }) => `${interfaceName} has ${subnet}`);
     problems.push(
@@ -136,4 +140,11 @@ async function floatingAddressProblems(floating: string, peers: MachineNeeds['re
     if ((await lookup(host, { family }).catch(() => null))?.family !== family)
       problems.push(`${host} has no IPv${family} address, which keepalived needs for ${floating}.`);
   return problems;
+}
+
+const CAP_NET_ADMIN = 1n << 12n;
+
+function mayChangeAddresses(): boolean {
+  const [, mask = '0'] = /^CapBnd:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
+  return (BigInt(`0x${mask}`) & CAP_NET_ADMIN) !== 0n;
 }
