@@ -1,6 +1,6 @@
 /* Builds the Debian package once for all test files of a run. */
 
-import { copyFileSync, readdirSync } from 'node:fs';
+import { copyFileSync, cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runFolder } from '../../support/run-folder.ts';
@@ -49,5 +49,14 @@ export async function copyPackage(folder: string): Promise<string> {
   const built = join(runFolder(), 'deb');
   const [name = ''] = readdirSync(built);
   copyFileSync(join(built, name), join(folder, name));
+  return name;
+}
+
+/** Like `copyPackage`, and also adds this folder's clients, with the unpacked program that runs them. */
+export async function shareProgram(folder: string): Promise<string> {
+  const name = await copyPackage(folder);
+  await new Child('dpkg-deb', ['--extract', name, 'unpacked'], process.env, folder).succeed();
+  for (const script of ['chatter.mjs', 'files.mjs'])
+    cpSync(new URL(script, import.meta.url), join(folder, script));
   return name;
 }

@@ -52,7 +52,7 @@ unshare --mount sh -euc '
   # 133 is the exit code of a reboot.
   while true; do
     systemd-nspawn --quiet --machine="$name" --directory=/mnt/root --register=no --keep-unit --link-journal=no --resolv-conf=off --console=pipe \
-      --network-namespace-path="/run/netns/$name" --bind=/mnt/home:/root --bind-ro="$shared:/srv/shared" --boot -- --unit=multi-user.target && break
+      --network-namespace-path="/run/netns/$name" --capability=CAP_NET_ADMIN --bind=/mnt/home:/root --bind-ro="$shared:/srv/shared" --boot -- --unit=multi-user.target && break
     [ $? = 133 ]
   done
 ' - "$name" "$group" "$4" "${5:-/}" < /dev/null || echo "the container has ended with exit code $?" &

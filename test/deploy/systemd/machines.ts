@@ -87,11 +87,14 @@ const startScript = (name: string, ...args: readonly string[]): Child =>
   new Child('sh', [fileURLToPath(new URL(name, import.meta.url)), ...args], { PATH });
 
 export class Machine {
+  /** Also the name of its network namespace. */
+  readonly name: string;
   readonly address: string;
   readonly #group: string;
   readonly #container: Child;
 
   constructor(name: string, network: string, address: string, shared: string) {
+    this.name = name;
     this.address = address;
     this.#group = `${cgroupRoot()}/${name}`;
     this.#container = startScript('machine.sh', name, network, address, shared);
@@ -113,6 +116,25 @@ export class Machine {
   async attempt(script: string): Promise<{ readonly code: number | null; readonly output: string }> {
     const child = this.start(script);
     return { code: await child.finish(), output: child.output };
+  }
+
+  /** Drops the incoming packets that match these options of iptables. Returns a function that ends this. */
+  drop(match: string): () => void {
+    return this.#filter(`${match} --jump DROP`);
+  }
+
+  /** Like `drop`, but the sender learns of it at once. */
+  reject(match: string): () => void {
+    return this.#filter(`${match} --jump REJECT`);
+  }
+
+  #filter(rule: string): () => void {
+    const change = (verb: string): void => {
+      const { status, stderr } = shell(`ip netns exec ${this.name} iptables ${verb} INPUT ${rule}`);
+      if (status !== 0) throw new Error(stderr);
+    };
+    change('--append');
+    return () => change('--delete');
   }
 
   async untilBooted(previousInit?: string): Promise<void> {
