@@ -60,6 +60,7 @@ const URGENT: ReadonlySet<CommandBody['kind']> = new Set([
   'block',
   'activity-read',
   'thread-read',
+  'alarm-message',
 ]);
 
 /** The few commands of nodes, and actions of administrators, that are not exempt. */

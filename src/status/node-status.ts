@@ -95,6 +95,8 @@ export interface NodeStatus {
   readonly caches: { readonly usedBytes: number; readonly limitBytes: number };
   /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
+  /** The disk hangs, so the node counts as down. */
+  readonly diskStalled?: boolean;
   /**
    * The data folder is no longer at its path, so stored data may be lost when the node stops. A warning in
    * `alarms` explains the fix.

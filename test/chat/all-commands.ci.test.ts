@@ -17,6 +17,7 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { Alarm } from '../../src/chat/state/alarms.ts';
 import { DAY_MS } from '../../src/base/units.ts';
 import { ByteWriter } from '../../src/chat/bytes/byte-writer.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
@@ -111,7 +112,7 @@ function deleteAllAccounts(chat: Chat): void {
 }
 
 /** Kinds of records that belong to no account, and so survive the deletion of all accounts. */
-const GLOBAL_RECORD_KINDS: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item];
+const GLOBAL_RECORD_KINDS: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item, Alarm.item];
 
 /** The kind of each record in the state's tables, which is the first byte of its serialized form. */
 function recordKinds(machine: ChatMachine): readonly number[] {

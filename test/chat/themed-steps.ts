@@ -69,6 +69,14 @@ const THEMES: readonly Theme[] = [
     'operate delete': 1,
   },
   { 'operate invite-team': 2, register: 4, 'operate revoke': 2, 'invitation-email': 2, 'operate delete': 2 },
+  {
+    alarm: 4,
+    'alarm-message': 4,
+    'alarm-emailed': 1,
+    'operate grant-admin': 2,
+    'operate mail': 1,
+    'set-mail': 2,
+  },
   { 'operate invite': 4, 'operate address': 4, 'set-mail': 2, register: 1, 'operate delete': 2 },
   { 'operate grant-admin': 3, administer: 6, 'operate settings': 3, invitation: 2, 'operate unban': 1 },
   {

@@ -136,6 +136,9 @@ const versions = (): readonly string[] => [
 its older nodes can read, until it switches to the next version.
 [version-table.ts](../../src/chat/version-table.ts) lists what each version adds.`,
   `Versions 1 to ${VERSIONS.length} write the formats ${VERSIONS.map((it) => it.snapshotFormat).join(', ')}, in that order.`,
+  `Format 15 also holds the [alarms](../guides/monitoring.md#alarms-in-the-chat). An \`alarm\` item follows one
+fault until it is over, and lists the administrators who were told. An \`alarmNotice\` is a text that one of them
+has yet to get as a message or an email.`,
 ];
 
 const TYPES = [

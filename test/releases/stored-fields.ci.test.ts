@@ -30,6 +30,9 @@ const NEVER_RECORDED = [
 const NOT_YET_RECORDED = namesIn(`
   connection.verified verification.account verification.atMs
   reservedName.holder reservedName.key reservedName.untilMs
+  alarm.topic alarm.node alarm.verdict alarm.seenMs alarm.faultyMs alarm.wellMs alarm.isRaised alarm.told
+  alarmNotice.account alarmNotice.number alarmNotice.text alarmNotice.wallTimeMs
+  alarmNotice.needsMessage alarmNotice.needsEmail
 `);
 
 /** The codec of each item that has declared fields. */

@@ -5,6 +5,7 @@ import { EventLog, type Listener, type RecordedEvent } from './report/event-log.
 import { expectEventually, settle } from './settle.ts';
 import { AccountOperator } from './world/account-operator.ts';
 import { CleanupOperator } from './world/cleanup-operator.ts';
+import { AlarmJobs } from './world/alarm-jobs.ts';
 import { EmailAndSsoJobs } from './world/email-and-sso-jobs.ts';
 import { MS } from './world/settings.ts';
 import { World } from './world/world.ts';
@@ -105,6 +106,7 @@ function simulate(world: World): void {
   }
   if (world.plan.hasGuest === true) world.guestOperator.begin();
   if (world.plan.timers === true) world.calendar.speedUp();
+  if (world.plan.timers === true) new AlarmJobs(world).begin();
   if (world.plan.refuses === true) new CleanupOperator(world).begin();
   if (world.plan.outside === true) {
     world.importer.begin();

@@ -15,7 +15,7 @@
  * - `full chats`: a small chat has `whenFull=refuse`, and must store exactly the model's lines after each
  *   command. An operator purges accounts, and restores or deletes abandoned rooms. The model has no
  *   reactions, and takes refusals for space from the real chat.
- * - `timers`: devices set reminders and schedule posts, under all kinds of faults.
+ * - `timers`: devices set reminders and schedule posts, and leaders raise alarms, under all kinds of faults.
  * - `timer races`: two leaders fire the same timer, and cancellations and changes come before or after a
  *   `fire` in the log.
  *
@@ -103,7 +103,7 @@ const SITUATIONS_OF_THEME = {
     'purgedWebhooks',
     'purgedRooms',
   ],
-  timers: ['scheduledPosts'],
+  timers: ['scheduledPosts', 'alarmMessages'],
 };
 
 describe('simulated cluster with the faults of one theme', () => {

@@ -113,6 +113,8 @@ import { section } from './notifications/section.ts';
 import { remind, save, schedule } from './later/add-item.ts';
 import { changeLater, dropLater } from './later/change-item.ts';
 import { fire } from './later/fire.ts';
+import { alarm } from './alarms/alarm.ts';
+import { alarmEmailed, alarmMessage } from './alarms/notices.ts';
 import { later } from './later/later.ts';
 
 /**
@@ -251,6 +253,9 @@ const INTERNAL = [
   trim,
   depart,
   fire,
+  alarm,
+  alarmMessage,
+  alarmEmailed,
   configure,
   runOperatorCommand,
   limitFiles,

@@ -75,6 +75,7 @@ import { refusesWhenFull } from './when-full.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
 import { asBytes } from '../bytes/byte-writer.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { Alarm, AlarmNotice, alarmKey, noticeKey } from './alarms.ts';
 import { SecondFactor } from './second-factors.ts';
 import { LaterItem, NEVER, laterKey } from './later.ts';
 
@@ -185,6 +186,9 @@ export class ChatState {
   readonly laterOf = this.later.indexedByOwner((it) => it.account);
   /** A period in which no timer of `later` is due. A hint, not part of the state. */
   timersIdle = NEVER;
+  readonly alarms = this.tables.of(Alarm, (it) => alarmKey(it));
+  readonly alarmNotices = this.tables.of(AlarmNotice, (it) => noticeKey(it));
+  readonly alarmNoticesOf = this.alarmNotices.indexedByOwner((it) => it.account);
   readonly spentUploads = new SpentUploads(this.tables);
   readonly pendingPosts = new PendingPosts(this.tables);
   readonly reservedNames = new ReservedNames(this.tables);

@@ -1,6 +1,6 @@
 /*
  * A "posting bot" is an account that only posts: a webhook's bot, or the built-in account, which sends
- * reminders. It cannot log in, and accepts no messages, invitations or rights.
+ * reminders and alarms. It cannot log in, and accepts no messages, invitations or rights.
  */
 
 import type { AccountIndex } from '../ids.ts';

@@ -33,6 +33,7 @@ const SINCE_VERSION = {
   ...introducedIn(9, ['purge-step']),
   ...introducedIn(10, ['sign-out']),
   ...introducedIn(11, ['save', 'schedule', 'remind', 'later-change', 'later-drop', 'fire']),
+  ...introducedIn(13, ['alarm', 'alarm-message']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 
@@ -52,6 +53,8 @@ const NODE_COMMANDS = [
   'rest',
   'depart',
   'fire',
+  'alarm',
+  'alarm-message',
 ] as const;
 export type NodeCommandBody = Extract<Known, { readonly kind: (typeof NODE_COMMANDS)[number] }>;
 

@@ -5,6 +5,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
 import { mailOf } from '../../chat/mail-of.ts';
 import { isSpaceRefusal } from './full-chat-checks.ts';
+import { ReferenceAlarms } from './reference-alarms.ts';
 import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody, versionOf } from './known-commands.ts';
 import { applySeen } from './reference-crossing.ts';
 import { isOnlyForMembers } from './reference-guests.ts';
@@ -74,11 +75,13 @@ const AUTOMATIC_COMMANDS: ReadonlySet<string> = new Set(['logout', 'delivered', 
  */
 export class ReferenceChat {
   readonly state: ReferenceState;
+  readonly #alarms: ReferenceAlarms;
   /** The real machine's result for the current command. */
   #machineResult: ChatResult = { kind: 'noted' };
 
   constructor(limits: ChatLimits) {
     this.state = new ReferenceState(limits);
+    this.#alarms = new ReferenceAlarms(this.state);
   }
 
   /** A node's process starts or ends, which closes its connections in numerical order. */
@@ -182,7 +185,8 @@ export class ReferenceChat {
     // A node command that is refused or repeated does not trigger trimming.
     const isCarriedOut =
       body.kind === 'fire' ? result !== STALE_FIRE : result.kind === 'done' && result.action !== 'repeated';
-    if (shouldTrim && (!isNodeCommand(body) || isCarriedOut)) conversations.trim();
+    const isAlarmStep = body.kind === 'alarm-message' && result.kind !== 'noted';
+    if (shouldTrim && (!isNodeCommand(body) || isCarriedOut || isAlarmStep)) conversations.trim();
     return result;
   }
 
@@ -218,6 +222,10 @@ export class ReferenceChat {
         return depart(conversations);
       case 'fire':
         return state.timers!.fire(body, machineResult);
+      case 'alarm':
+        return this.#alarms.report(body, machineResult);
+      case 'alarm-message':
+        return this.#alarms.send(conversations, body.account, machineResult);
       case 'rest':
         return expireSsoLogins(state, machineResult);
       default:

@@ -72,7 +72,7 @@ export class ReferenceTimers {
     }
 
     const timer = this.find(owner.index, body.number);
-    if (timer?.status === 'sent') this.#count(body.kind === 'later-drop' ? 'lateDrops' : 'lateChanges');
+    if (timer?.status === 'sent') this.count(body.kind === 'later-drop' ? 'lateDrops' : 'lateChanges');
     if (timer === undefined || !isListed(timer)) return refused('no-later-item', `${body.number}`);
 
     if (body.kind === 'later-drop') timer.status = 'cancelled';
@@ -118,9 +118,9 @@ export class ReferenceTimers {
   fire({ account, number, timing, nextMs }: Of<'fire'>, machineResult: ChatResult): ChatResult {
     const timer = this.find(account, number);
     if (timer?.status !== 'waiting' || timer.dueMs !== timing.dueMs || timer.repeat !== timing.repeat) {
-      if (timer?.postedMs === timing.dueMs || timer?.status === 'reminded') this.#count('duplicateFires');
-      else if (timer?.status === 'cancelled') this.#count('firesAfterDrop');
-      else if (timer?.status === 'waiting' && timer.repeat === '') this.#count('firesAfterChange');
+      if (timer?.postedMs === timing.dueMs || timer?.status === 'reminded') this.count('duplicateFires');
+      else if (timer?.status === 'cancelled') this.count('firesAfterDrop');
+      else if (timer?.status === 'waiting' && timer.repeat === '') this.count('firesAfterChange');
       return STALE_FIRE;
     }
 
@@ -142,7 +142,7 @@ export class ReferenceTimers {
       builtInText({ kind: 'reminder', message: timer.message, note: timer.text }),
     );
     timer.status = isStored(result) ? 'reminded' : 'failed';
-    if (isStored(result)) this.#count('reminders');
+    if (isStored(result)) this.count('reminders');
     else timer.failure = { reason: timer.owner.bannedBy === null ? 'full' : 'banned', dueMs: timer.dueMs };
     return result;
   }
@@ -164,7 +164,7 @@ export class ReferenceTimers {
         : sendDirect(this.#state, conversations, owner, target, 0, text);
     applySeen(conversations, id, 0);
 
-    this.#count(timer.postedMs === undefined ? 'scheduledPosts' : 'repeatedPosts');
+    this.count(timer.postedMs === undefined ? 'scheduledPosts' : 'repeatedPosts');
     timer.postedMs = dueMs;
     if (timer.repeat === '') timer.status = 'sent';
     return result;
@@ -188,7 +188,7 @@ export class ReferenceTimers {
   }
 
   #fail(timer: RefTimer, target: RefRoom | RefAccount, reason: FailureReason): ChatResult {
-    this.#count(reason === 'missed' ? 'missedPosts' : 'refusedPosts');
+    this.count(reason === 'missed' ? 'missedPosts' : 'refusedPosts');
     timer.failure = { reason, dueMs: timer.dueMs };
     if (timer.repeat === '' || !['missed', 'full'].includes(reason)) timer.status = 'failed';
 
@@ -204,7 +204,7 @@ export class ReferenceTimers {
     return isStored(result) ? result : NOTHING;
   }
 
-  #count(situation: string): void {
+  count(situation: string): void {
     this.counts[situation] = (this.counts[situation] ?? 0) + 1;
   }
 }

@@ -11,7 +11,6 @@ import { roomOfPost, type PostTarget } from '../../state/later.ts';
 import type { Account } from '../../state/records.ts';
 import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import { webhookShareOf } from '../../state/shares.ts';
-import { builtInText, type BuiltInMessage } from '../../text/later.ts';
 import { NOT_A_REPLY, sendDirect, sendToRoom } from '../messages/send.ts';
 import { knows } from '../../state/guests.ts';
 
@@ -32,15 +31,11 @@ export function ensureBuiltInAccount(state: ChatState): readonly Change[] | Deci
 }
 
 /** Sends a direct message from the built-in account. It counts against a share of its recipient. */
-export function sendAsBuiltIn(
-  state: ChatState,
-  to: Readonly<Account>,
-  message: BuiltInMessage,
-): Decision<never> {
+export function sendAsBuiltIn(state: ChatState, to: Readonly<Account>, text: string): Decision<never> {
   const sender = state.accounts.get(accountIndex(state.people.builtInAccount));
   if (sender === undefined) return changeNothing({ kind: 'no-recipient', to: to.name });
 
-  const { result, changes } = sendDirect(state, sender, to, NOT_A_REPLY, builtInText(message));
+  const { result, changes } = sendDirect(state, sender, to, NOT_A_REPLY, text);
   const share = webhookShareOf(to.index);
   return {
     result,

@@ -27,7 +27,7 @@ import { isSsoExpired } from '../../state/login-and-mail.ts';
 import type { Account } from '../../state/records.ts';
 import type { Refusal } from '../../state/result.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
-import type { BuiltInMessage, FailureReason } from '../../text/later.ts';
+import { builtInText, type BuiltInMessage, type FailureReason } from '../../text/later.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { sendAsAuthor, sendAsBuiltIn } from './delivery.ts';
 import { MAX_LATER_ITEMS } from './store-item.ts';
@@ -72,7 +72,7 @@ function remind(firing: Firing): Decision<never> {
 
   const sent = attempt(
     firing,
-    sendAsBuiltIn(state, owner, { kind: 'reminder', message: item.message, note: item.text }),
+    sendAsBuiltIn(state, owner, builtInText({ kind: 'reminder', message: item.message, note: item.text })),
   );
   if (typeof sent === 'string') return withItem(NOTHING, failedItem(firing, sent));
 
@@ -161,7 +161,7 @@ function failedItem({ item, nextMs }: Firing, reason: FailureReason): LaterItem 
 
 /** Sends the message if that is possible. The item in Later has the same facts. */
 function tellOwner(firing: Firing, message: BuiltInMessage): Decision<never> {
-  const sent = attempt(firing, sendAsBuiltIn(firing.state, firing.owner, message));
+  const sent = attempt(firing, sendAsBuiltIn(firing.state, firing.owner, builtInText(message)));
   return typeof sent === 'string' ? NOTHING : sent;
 }
 

@@ -97,6 +97,7 @@ import type { ChatState } from '../chat-state.ts';
 import { endAbandonedRoom, restoreRoom } from './abandoned-rooms.ts';
 import { dropSecondFactor, setSecondFactor } from '../second-factors.ts';
 import { dropLaterItem, setLaterItem } from '../later.ts';
+import { dropAlarm, setAlarm, setAlarmNotice } from '../alarms.ts';
 import { setBuiltInAccount } from '../posting-bots.ts';
 import { reserveRoomName } from '../reserved-names.ts';
 
@@ -207,6 +208,9 @@ const CHANGES = {
   setLaterItem,
   dropLaterItem,
   setBuiltInAccount,
+  setAlarm,
+  dropAlarm,
+  setAlarmNotice,
   setClock,
   setPicture,
   unpin,

@@ -1015,7 +1015,7 @@ export const texts: Language['texts'] = {
   postIsPaused: 'Pausiert.',
   chatWasRestored: 'Der Chat wurde aus älteren Daten wiederhergestellt.',
   targetIsGone: 'Du kannst in diesem Gespräch nicht mehr schreiben.',
-  builtInHelp: 'Dieses Konto sendet deine Erinnerungen und liest keine Antworten.',
+  builtInHelp: 'Dieses Konto sendet deine Erinnerungen sowie Alarme und liest keine Antworten.',
   reminderOfMessage: 'Erinnerung an eine Nachricht',
   reminderWithNote: 'Erinnerung: {note}',
   showMessage: 'Nachricht anzeigen',

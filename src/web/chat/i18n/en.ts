@@ -986,7 +986,7 @@ export const texts = {
   postIsPaused: 'Paused.',
   chatWasRestored: 'The chat was restored from earlier data.',
   targetIsGone: 'You can no longer write in that conversation.',
-  builtInHelp: 'This account sends your reminders, and reads no replies.',
+  builtInHelp: 'This account sends your reminders and any alarms, and reads no replies.',
   reminderOfMessage: 'Reminder about a message',
   reminderWithNote: 'Reminder: {note}',
   showMessage: 'Show the message',

@@ -1015,7 +1015,7 @@ export const texts: Language['texts'] = {
   postIsPaused: 'En pausa.',
   chatWasRestored: 'El chat se restauró a partir de datos anteriores.',
   targetIsGone: 'Ya no puedes escribir en esa conversación.',
-  builtInHelp: 'Esta cuenta envía tus recordatorios y no lee respuestas.',
+  builtInHelp: 'Esta cuenta envía tus recordatorios y las alarmas, y no lee respuestas.',
   reminderOfMessage: 'Recordatorio de un mensaje',
   reminderWithNote: 'Recordatorio: {note}',
   showMessage: 'Ver el mensaje',

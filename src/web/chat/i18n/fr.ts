@@ -1015,7 +1015,7 @@ export const texts: Language['texts'] = {
   postIsPaused: 'En pause.',
   chatWasRestored: 'Le chat a été restauré à partir de données antérieures.',
   targetIsGone: 'Vous ne pouvez plus écrire dans cette conversation.',
-  builtInHelp: 'Ce compte envoie vos rappels et ne lit pas les réponses.',
+  builtInHelp: 'Ce compte envoie vos rappels et les alarmes, et ne lit pas les réponses.',
   reminderOfMessage: 'Rappel d’un message',
   reminderWithNote: 'Rappel : {note}',
   showMessage: 'Voir le message',

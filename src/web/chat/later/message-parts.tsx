@@ -44,6 +44,9 @@ export function BuiltInText({ line }: { readonly line: ConversationLine }): JSX.
   const item = dueReminders.find(({ sentAs }) => sentAs === line.id);
   const linksToLater = !isReminder || dueReminders.some((it) => it.sentAs === 0 && wasSentAs(it, line.text));
 
+  // An alarm has nothing to do with Later.
+  if (parsed === null) return <RawText text={text} />;
+
   // The user's note may have markup, but the display name of a recipient must stay text.
   return (
     <>

@@ -1,0 +1,129 @@
+/*
+ * Takes one finding of the leader (`node/alarms`), and raises or ends its alarm when that is due. The command
+ * brings the words, so that a release can improve them. Durations are in cluster time, which no wall clock
+ * moves.
+ */
+
+import { MINUTE_MS } from '../../../base/units.ts';
+import type { AccountIndex } from '../../ids.ts';
+import { changeNothing, defineInternalCommand, type Decision } from '../../rules/command.ts';
+import { text } from '../../schema/field.ts';
+import type { ValuesOf } from '../../schema/group.ts';
+import {
+  alarmKey,
+  alarmRecipients,
+  alarmTopic,
+  alarmVerdict,
+  noticesOf,
+  type Alarm,
+} from '../../state/alarms.ts';
+import type { Change } from '../../state/changes/change.ts';
+import type { ChatState } from '../../state/chat-state.ts';
+import { wallTimeNow } from '../../state/conversation-tables.ts';
+import { mailServerOf } from '../../state/login-and-mail.ts';
+import { operatorResult } from '../../state/result.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Only a node that is down gets this time to return. The other faults raise their alarm at once. */
+const DOWN_FOR_MS = 10 * MINUTE_MS;
+/** A node must stay up this long to be forgiven its downtime. One that crashes again and again is down. */
+const FORGIVEN_AFTER_MS = MINUTE_MS;
+/** A raised alarm ends only after this long without its fault, so a fault that flaps raises it once. */
+const OVER_AFTER_MS = 10 * MINUTE_MS;
+/** A longer pause between two findings counts only this much, because no leader was watching. */
+const MAX_GAP_MS = MINUTE_MS;
+/** An administrator's further notices displace the oldest. */
+const MAX_NOTICES = 50;
+
+/** `text` is what administrators read if this finding raises or ends the alarm. */
+const fields = { topic: alarmTopic, node: text, verdict: alarmVerdict, text };
+export type Finding = ValuesOf<typeof fields>;
+
+const NOTED = { kind: 'noted' } as const;
+
+/** The result counts the administrators who get a notice, if the alarm stays raised or ends. */
+export const alarm = defineInternalCommand('alarm', {
+  code: 119,
+  fields,
+  sender: 'node',
+  sinceVersion: VERSION_WITH.alarms,
+  decide(state, _node, finding): Decision<never> {
+    if (!isNews(state, finding)) return changeNothing(NOTED);
+
+    const now = advanced(state, finding);
+    const recipients = alarmRecipients(state);
+
+    // Only those who know of the fault learn that it is over.
+    if (now.verdict === 'removed' || now.wellMs >= (now.isRaised ? OVER_AFTER_MS : FORGIVEN_AFTER_MS)) {
+      const told = recipients.filter((it) => now.told.includes(it));
+      return withNotices(state, { kind: 'dropAlarm', alarm: now }, told, finding.text);
+    }
+
+    const isDue = now.verdict === 'faulty' && (now.topic !== 'down' || now.faultyMs >= DOWN_FOR_MS);
+    if (!isDue) return { result: NOTED, changes: [{ kind: 'setAlarm', alarm: now }] };
+
+    // A user who becomes an administrator during the fault is told then.
+    const untold = recipients.filter((it) => !now.told.includes(it));
+    const raised = { ...now, isRaised: true, told: recipients };
+    return withNotices(state, { kind: 'setAlarm', alarm: raised }, untold, finding.text);
+  },
+});
+
+/** Whether the finding changes anything. A healthy cluster, or a lasting fault, thus adds nothing to the log. */
+export function isNews(state: ChatState, finding: Finding): boolean {
+  const { verdict } = finding;
+  const known = state.alarms.get(alarmKey(finding));
+  if (known === undefined) return verdict === 'faulty';
+  if (verdict !== known.verdict || verdict === 'well') return true;
+
+  const hasUntold = alarmRecipients(state).some((it) => !known.told.includes(it));
+  return verdict === 'faulty' && (!known.isRaised || hasUntold);
+}
+
+/** The alarm with this verdict, and with the time since the last one added. */
+function advanced(state: ChatState, { topic, node, verdict }: Finding): Alarm {
+  const seenMs = Math.floor(state.atMs);
+  const before = state.alarms.get(alarmKey({ topic, node }));
+  if (before === undefined)
+    return { topic, node, verdict, seenMs, faultyMs: 0, wellMs: 0, isRaised: false, told: [] };
+
+  // Cluster time can go back when a backup is restored.
+  const passedMs = Math.max(0, Math.min(seenMs - before.seenMs, MAX_GAP_MS));
+  const wasCounting = before.verdict === 'faulty' && !before.isRaised;
+  const staysWell = before.verdict === 'well' && verdict === 'well';
+  return {
+    ...before,
+    verdict,
+    seenMs,
+    faultyMs: before.faultyMs + (wasCounting ? passedMs : 0),
+    wellMs: staysWell ? before.wellMs + passedMs : 0,
+  };
+}
+
+function withNotices(
+  state: ChatState,
+  change: Change,
+  recipients: readonly AccountIndex[],
+  words: string,
+): Decision<never> {
+  const notices = recipients.flatMap((it) => queueNotice(state, it, words));
+  return { result: operatorResult('', recipients.length), changes: [change, ...notices] };
+}
+
+function queueNotice(state: ChatState, account: AccountIndex, words: string): readonly Change[] {
+  const waiting = noticesOf(state, account);
+  const displaced = waiting.length < MAX_NOTICES ? [] : waiting.slice(0, 1);
+
+  // Numbers follow the time, so that a late `alarm-emailed` never names a newer notice.
+  const added = {
+    account,
+    number: Math.max(Math.floor(state.atMs), waiting.at(-1)?.number ?? 0) + 1,
+    text: words,
+    wallTimeMs: wallTimeNow(state),
+    needsMessage: true,
+    needsEmail: mailServerOf(state) !== null && state.people.personOf(account).mail !== '',
+  };
+
+  const dropped = displaced.map((it) => ({ ...it, needsMessage: false, needsEmail: false }));
+  return [...dropped, added].map((notice) => ({ kind: 'setAlarmNotice', notice }));
+}

@@ -1,0 +1,74 @@
+/*
+ * The two ways in which a notice of an alarm (`state/alarms.ts`) reaches an administrator. Neither waits for
+ * the other, so the email goes out of a full chat, and the message arrives while the mail server is down.
+ */
+
+import type { AccountIndex } from '../../ids.ts';
+import { changeNothing, defineInternalCommand, isRefusal, type Decision } from '../../rules/command.ts';
+import { withTrim } from '../../rules/limits.ts';
+import { WIDER_BOUNDS, refusalOfChanges } from '../../rules/space.ts';
+import { account, whole } from '../../schema/field.ts';
+import { alarmRecipients, noticeKey, noticesOf } from '../../state/alarms.ts';
+import type { ChatState } from '../../state/chat-state.ts';
+import { operatorResult } from '../../state/result.ts';
+import { refusesWhenFull } from '../../state/when-full.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+import { ensureBuiltInAccount, sendAsBuiltIn } from '../later/delivery.ts';
+
+const NOTHING = changeNothing({ kind: 'noted' });
+const STEP_TAKEN = operatorResult('', 1);
+
+/**
+ * Takes the next step toward sending the account's oldest waiting message. One entry of the log stores the
+ * message and updates the notice, so a second leader's copy of the command repeats nothing.
+ */
+export const alarmMessage = defineInternalCommand('alarm-message', {
+  code: 120,
+  fields: { account },
+  sender: 'node',
+  sinceVersion: VERSION_WITH.alarms,
+  decide(state, _node, body) {
+    const step = nextMessageStep(state, body.account);
+    return step === null ? NOTHING : withTrim(state, step);
+  },
+});
+
+/** Null if no message waits, or if it must go on waiting for space. */
+export function nextMessageStep(state: ChatState, index: AccountIndex): Decision<never> | null {
+  const notice = noticesOf(state, index).find((it) => it.needsMessage);
+  const owner = state.accounts.get(index);
+  if (notice === undefined || owner === undefined) return null;
+
+  // A former administrator gets nothing more.
+  const finish = { kind: 'setAlarmNotice', notice: { ...notice, needsMessage: false } } as const;
+  if (!alarmRecipients(state).includes(index)) return { result: STEP_TAKEN, changes: [finish] };
+
+  // The sender must exist before its message can be decided, so creating it is a step of its own.
+  const creation = ensureBuiltInAccount(state);
+  if (isRefusal(creation)) return null;
+  if (creation.length > 0) return ifItFits(state, { result: STEP_TAKEN, changes: creation });
+
+  const { result, changes } = sendAsBuiltIn(state, owner, notice.text);
+  return changes.length === 0 ? null : ifItFits(state, { result, changes: [...changes, finish] });
+}
+
+/** An alarm may use the reserve of a chat that refuses its users' messages. */
+const ifItFits = (state: ChatState, step: Decision<never>): Decision<never> | null =>
+  refusesWhenFull(state) && refusalOfChanges(state, step.changes, WIDER_BOUNDS, null) !== null ? null : step;
+
+/** Records that a notice's email was sent, or never will be. */
+export const alarmEmailed = defineInternalCommand('alarm-emailed', {
+  code: 121,
+  fields: { account, number: whole },
+  sender: 'node',
+  sinceVersion: VERSION_WITH.alarms,
+  decide(state, _node, body) {
+    const notice = state.alarmNotices.get(noticeKey(body));
+    if (notice?.needsEmail !== true) return NOTHING;
+
+    return {
+      result: STEP_TAKEN,
+      changes: [{ kind: 'setAlarmNotice', notice: { ...notice, needsEmail: false } }],
+    };
+  },
+});
