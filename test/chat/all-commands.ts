@@ -21,6 +21,7 @@ import type { Step } from './random-log.ts';
 import { userGroupMakers } from './user-group-makers.ts';
 import { blocking } from './views/blocking-views.ts';
 import { cleanupMakers, drawPurgeStep } from './cleanup-makers.ts';
+import { alarmMakers } from './alarm-makers.ts';
 import { laterMakers } from './later-makers.ts';
 import { ssoMakers } from './sso-makers.ts';
 
@@ -453,19 +454,7 @@ export class AllCommands {
       'sign-uploads': () => ({ key: pick('s1', 's2') }),
       'set-mail': () => ({ account: this.#account(), mail: this.#address() }),
       mailed: () => ({ account: this.#account(), upTo: this.#pick<MessageId | 0>(0, this.#message()) }),
-      alarm: () => ({
-        topic: pick('down', 'disk', 'disk'),
-        node: pick('n1', 'n2'),
-        verdict: pick('faulty', 'faulty', 'well', 'unknown', 'removed'),
-        text: pick('Alarm: a fault.', 'Alarm over: no fault.'),
-      }),
-      'alarm-message': () => ({
-        account: this.#chat.machine.people().alarms.nextRecipients[0] ?? this.#account(),
-      }),
-      'alarm-emailed': () => {
-        const [email] = this.#chat.machine.people().alarms.emails;
-        return { account: email?.account ?? this.#account(), number: email?.number ?? 1 };
-      },
+      ...alarmMakers(this.#chat, pick, this.#account),
       'invitation-email': () => ({
         invitation: pick(1, 2, 3, 4),
         sending: pick('s1', 's1', 's2'),

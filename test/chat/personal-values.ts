@@ -90,6 +90,7 @@ function homesIn(state: ChatState): readonly Home[] {
     add('picture', picture?.checksum, index, picture?.id);
     for (const { key, name } of state.appsOf.of(index)) add('app password', key, index, name.toLowerCase());
     for (const { text, number } of state.laterOf.of(index)) add('later', text, index, number);
+    for (const { text, number } of state.alarmNoticesOf.of(index)) add('alarm notice', text, index, number);
     for (const { name } of state.userGroupsByAccount.of(index)) add('user group', name, index);
     for (const { auth, address } of state.subscriptionsOf.of(index))
       add('subscription', auth, index, address);

@@ -30,7 +30,7 @@ const NEVER_RECORDED = [
 const NOT_YET_RECORDED = namesIn(`
   connection.verified verification.account verification.atMs
   reservedName.holder reservedName.key reservedName.untilMs
-  alarm.topic alarm.node alarm.verdict alarm.seenMs alarm.faultyMs alarm.wellMs alarm.isRaised alarm.told
+  alarm.fault alarm.node alarm.verdict alarm.seenMs alarm.faultyMs alarm.wellMs alarm.isRaised alarm.told
   alarmNotice.account alarmNotice.number alarmNotice.text alarmNotice.wallTimeMs
   alarmNotice.needsMessage alarmNotice.needsEmail
 `);

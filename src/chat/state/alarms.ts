@@ -6,20 +6,25 @@
 
 import type { AccountIndex } from '../ids.ts';
 import { account, flag, list, text, whole, word, type ValueOf } from '../schema/field.ts';
+import type { ValuesOf } from '../schema/group.ts';
 import { record } from '../schema/record.ts';
 import type { ChatState } from './chat-state.ts';
 
-export const alarmTopic = word('down', 'disk', 'backup', 'renewal');
+const alarmFault = word('down', 'disk', 'backup', 'renewal');
 
-/** What the leader has seen. `unknown` is neither faulty nor well, and `removed` means that the node is. */
-export const alarmVerdict = word('faulty', 'well', 'unknown', 'removed');
+/** What the leader has seen. `unknown` is neither faulty nor well, and `removed` is about the node. */
+const alarmVerdict = word('faulty', 'well', 'unknown', 'removed');
+
+/** `text` is what administrators read if this finding raises or ends the alarm. */
+export const findingFields = { fault: alarmFault, node: text, verdict: alarmVerdict, text };
+export type Finding = ValuesOf<typeof findingFields>;
 
 export type Alarm = ValueOf<typeof Alarm>;
 export const Alarm = record(
   'alarm',
   { item: 46, fact: 54, bytes: 400 },
   {
-    topic: alarmTopic,
+    fault: alarmFault,
     /** Empty for an alarm of the whole cluster. */
     node: text,
     /** The last verdict, and its cluster time. */
@@ -50,7 +55,7 @@ export const AlarmNotice = record(
   },
 );
 
-export const alarmKey = ({ topic, node }: Pick<Alarm, 'topic' | 'node'>): string => `${topic} ${node}`;
+export const alarmKey = ({ fault, node }: Pick<Alarm, 'fault' | 'node'>): string => `${fault} ${node}`;
 
 export const noticeKey = (it: Pick<AlarmNotice, 'account' | 'number'>): string =>
   `${it.account} ${it.number}`;
@@ -66,6 +71,17 @@ export const alarmRecipients = ({ people }: ChatState): readonly AccountIndex[] 
     .filter(({ ban }) => ban === null)
     .map((it) => it.account)
     .sort((a, b) => a - b);
+
+/** Whether the finding changes anything. A healthy cluster, or a lasting fault, needs no command. */
+export function isNews(state: ChatState, finding: Finding): boolean {
+  const { verdict } = finding;
+  const known = state.alarms.get(alarmKey(finding));
+  if (known === undefined) return verdict === 'faulty';
+  if (verdict !== known.verdict || verdict === 'well') return true;
+
+  const hasUntold = alarmRecipients(state).some((it) => !known.told.includes(it));
+  return verdict === 'faulty' && (!known.isRaised || hasUntold);
+}
 
 export function setAlarm({ alarms }: ChatState, { alarm }: { alarm: Alarm }): void {
   alarms.set(alarm);

@@ -1,9 +1,7 @@
 /* What the leader needs to know about the alarms (`state/alarms.ts`), to submit only useful commands. */
 
-import { isNews, type Finding } from '../commands/alarms/alarm.ts';
-import { nextMessageStep } from '../commands/alarms/notices.ts';
 import type { AccountIndex } from '../ids.ts';
-import { alarmRecipients, type Alarm, type AlarmNotice } from '../state/alarms.ts';
+import { alarmRecipients, isNews, type Alarm, type AlarmNotice, type Finding } from '../state/alarms.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { mailServerOf } from '../state/login-and-mail.ts';
 
@@ -29,10 +27,12 @@ export class AlarmViews {
     return isNews(this.#state, finding);
   }
 
-  /** The accounts for which `alarm-message` would take a step. */
+  /** The accounts for which a message waits. */
   get nextRecipients(): readonly AccountIndex[] {
-    const state = this.#state;
-    return state.alarmNoticesOf.fields().filter((it) => nextMessageStep(state, it) !== null);
+    const { alarmNoticesOf } = this.#state;
+    return alarmNoticesOf
+      .fields()
+      .filter((account) => alarmNoticesOf.of(account).some((it) => it.needsMessage));
   }
 
   /** Oldest first. */

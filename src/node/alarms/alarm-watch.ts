@@ -6,6 +6,7 @@
 import { MINUTE_MS } from '../../base/units.ts';
 import type { AlarmViews, WaitingEmail } from '../../chat/views/alarm-views.ts';
 import { noticeKey } from '../../chat/state/alarms.ts';
+import type { ChatResult } from '../../chat/state/result.ts';
 import type { Email, Outcome } from '../../transport/mail/mail.ts';
 import type { ExternalCommand } from '../../transport/pipe/submissions.ts';
 import { findingsOf, type HealthReport } from './findings.ts';
@@ -22,8 +23,8 @@ export interface AlarmWatchParts {
   readonly members: () => readonly string[];
   /** Resolves within a bounded time, with null if the member is silent. */
   readonly ask: (member: string) => Promise<HealthReport | null>;
-  /** Resolves within a bounded time, with whether the command was applied. */
-  readonly submit: (body: ExternalCommand) => Promise<boolean>;
+  /** Resolves within a bounded time, with undefined if the command may not have been applied. */
+  readonly submit: (body: ExternalCommand) => Promise<ChatResult | undefined>;
   /** `isWanted` runs just before the text is sent, and can cancel the email. */
   readonly send: (email: Email, isWanted: () => Promise<boolean>) => Promise<Outcome>;
   readonly monotonicMs: () => number;
@@ -75,8 +76,11 @@ export class AlarmWatch {
   async #sendMessages(): Promise<number> {
     const { alarms, submit } = this.#parts;
 
-    await Promise.all(alarms().nextRecipients.map((account) => submit({ kind: 'alarm-message', account })));
-    return 0;
+    const results = await Promise.all(
+      alarms().nextRecipients.map((account) => submit({ kind: 'alarm-message', account })),
+    );
+    const isChatFull = results.length > 0 && results.every((it) => it?.kind === 'noted');
+    return isChatFull ? QUIET_PAUSE_MS : 0;
   }
 
   /**
@@ -86,7 +90,7 @@ export class AlarmWatch {
   async #sendEmails(): Promise<number> {
     const { alarms, submit } = this.#parts;
     const { emails } = alarms();
-    this.#emailed = this.#emailed.intersection(new Set(emails.map((it) => noticeKey(it))));
+    this.#emailed = new Set(emails.map((it) => noticeKey(it)).filter((it) => this.#emailed.has(it)));
 
     // An administrator's later emails wait behind a failed one, so that no end arrives before its alarm.
     const postponed = new Set<number>();
@@ -95,7 +99,7 @@ export class AlarmWatch {
       if (postponed.has(account)) continue;
 
       if ((await this.#sendEmail(email)) === 'not-now') postponed.add(account);
-      else if (!(await submit({ kind: 'alarm-emailed', account, number }))) return 0;
+      else if ((await submit({ kind: 'alarm-emailed', account, number })) === undefined) return 0;
     }
     return postponed.size === 0 ? 0 : EMAIL_RETRY_MS;
   }

@@ -8,8 +8,7 @@
 import { z } from 'zod';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { MIB } from '../../base/units.ts';
-import type { Finding } from '../../chat/commands/alarms/alarm.ts';
-import type { Alarm } from '../../chat/state/alarms.ts';
+import type { Alarm, Finding } from '../../chat/state/alarms.ts';
 import { MAX_BACKUP_AGE_MS } from '../../status/nightly-backup.ts';
 import type { NodeStatus, StatusSource } from '../../status/node-status.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
@@ -79,7 +78,7 @@ function checkBackup({ node, nightlyBackup, time, isDateSettled, wrongClocks }: 
 /** Puts a text from elsewhere on one line of bounded length, with a full stop. */
 function asSentence(text: string): string {
   const line = text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
-  return `${line.slice(0, MAX_CAUSE_LENGTH).toWellFormed().replace(/\.$/, '')}.`;
+  return `${line.slice(0, MAX_CAUSE_LENGTH).replace(/\.$/, '')}.`;
 }
 
 const SILENT: HealthReport = {
@@ -91,8 +90,8 @@ const SILENT: HealthReport = {
   renewal: 'unknown',
 };
 
-/** For each topic, the first sentence when its alarm is raised, and when it is over. */
-const HEADLINES: Readonly<Record<Alarm['topic'], (node: string) => readonly [string, string]>> = {
+/** For each fault, the first sentence when its alarm is raised, and when it is over. */
+const HEADLINES: Readonly<Record<Alarm['fault'], (node: string) => readonly [string, string]>> = {
   down: (node) => [`node ${node} has been down for ten minutes`, `node ${node} is up again`],
   disk: (node) => [`the disk of ${node} is nearly full`, `the disk of ${node} has enough space again`],
   backup: (node) => [
@@ -116,13 +115,13 @@ export function findingsOf(
   const members = [...reports].map(([node, report]) => ({ node, ...(report ?? SILENT) }));
 
   const ofMembers = members.flatMap((it) =>
-    (['down', 'disk', 'backup'] as const).map((topic) => findingOf(topic, it.node, it[topic])),
+    (['down', 'disk', 'backup'] as const).map((fault) => findingOf(fault, it.node, it[fault])),
   );
   const ofRemoved = known
     .filter(({ node }) => node !== '' && !reports.has(node))
-    .map(({ topic, node }): Finding => {
-      const text = `Alarm over: ${node} is no longer a member. The alarm was that ${HEADLINES[topic](node)[0]}.`;
-      return { topic, node, verdict: 'removed', text };
+    .map(({ fault, node }): Finding => {
+      const text = `Alarm over: ${node} is no longer a member. The alarm was that ${HEADLINES[fault](node)[0]}.`;
+      return { fault, node, verdict: 'removed', text };
     });
 
   return [...ofMembers, ...ofRemoved, findingOf('renewal', '', checkRenewal(members))];
@@ -143,9 +142,9 @@ function checkRenewal(members: readonly (HealthReport & { readonly node: string 
   };
 }
 
-function findingOf(topic: Alarm['topic'], node: string, check: Check): Finding {
-  const [raised, over] = HEADLINES[topic](node);
-  if (check === 'unknown') return { topic, node, verdict: 'unknown', text: '' };
-  if (check === 'well') return { topic, node, verdict: 'well', text: `Alarm over: ${over}.` };
-  return { topic, node, verdict: 'faulty', text: `Alarm: ${raised}. ${check.detail}` };
+function findingOf(fault: Alarm['fault'], node: string, check: Check): Finding {
+  const [raised, over] = HEADLINES[fault](node);
+  if (check === 'unknown') return { fault, node, verdict: 'unknown', text: '' };
+  if (check === 'well') return { fault, node, verdict: 'well', text: `Alarm over: ${over}.` };
+  return { fault, node, verdict: 'faulty', text: `Alarm: ${raised}. ${check.detail}` };
 }

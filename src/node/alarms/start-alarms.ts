@@ -37,10 +37,10 @@ export function startAlarms(
     members: () => node.status().members.map(({ id }) => id),
     ask: async (member) => (member === self ? ownHealth() : askPeer(member)),
     async submit(body) {
-      const [outcome] = await outcomeWithin(ANSWER_WITHIN_MS, (done) =>
+      const [, result] = await outcomeWithin(ANSWER_WITHIN_MS, (done) =>
         service.nodeCommands.submit(body, done),
       );
-      return outcome === 'done';
+      return result;
     },
     send: (email, isWanted) => ssoAndMail.accountMail.sendOnce(email, isWanted, "an alarm's email"),
     monotonicMs: OWN_CLOCKS.monotonicMs,

@@ -28,12 +28,12 @@ function start(limits = {}) {
 
 describe('alarms', () => {
   it('report a flapping fault once, and its end once, while leaders change and the mail server fails', async () => {
-    const topics = fc.constantFrom(...(Object.keys(FAULTS) as (keyof typeof FAULTS)[]));
+    const faults = fc.constantFrom(...(Object.keys(FAULTS) as (keyof typeof FAULTS)[]));
     await fc.assert(
-      fc.asyncProperty(fc.nat(), topics, fc.constantFrom(10, 100), async (seed, topic, pollsPerTerm) => {
+      fc.asyncProperty(fc.nat(), faults, fc.constantFrom(10, 100), async (seed, fault, pollsPerTerm) => {
         const { world, ann } = start();
         const dice = new Dice(seed);
-        const faulty = topic === 'down' ? null : { ...HEALTHY, [topic]: FAULT };
+        const faulty = fault === 'down' ? null : { ...HEALTHY, [fault]: FAULT };
         const pass = (minutes: number) =>
           world.pass(minutes, () => {
             if (dice.oneIn(pollsPerTerm)) world.elect();
@@ -44,18 +44,18 @@ describe('alarms', () => {
         await pass(13);
         for (let flap = 0; flap < 3; flap += 1) {
           world.reports.set('n3', HEALTHY);
-          await pass(dice.pick([0.1, 2, 9]));
+          await pass(dice.pick(0.1, 2, 9));
           world.reports.set('n3', faulty);
-          await pass(dice.pick([0.3, 11]));
+          await pass(dice.pick(0.3, 11));
         }
-        expect(world.headlines(ann)).toEqual(FAULTS[topic].slice(0, 1));
+        expect(world.headlines(ann)).toEqual(FAULTS[fault].slice(0, 1));
 
         world.reports.set('n3', HEALTHY);
         await pass(13);
         world.isMailServerUp = true;
         await world.pass(2);
-        expect(world.headlines(ann)).toEqual(FAULTS[topic]);
-        expect(world.subjects('ann')).toEqual(FAULTS[topic]);
+        expect(world.headlines(ann)).toEqual(FAULTS[fault]);
+        expect(world.subjects('ann')).toEqual(FAULTS[fault]);
         expect(world.chat.machine.people().alarms).toMatchObject({ all: [], emails: [] });
       }),
       { numRuns: 8 },
@@ -182,7 +182,7 @@ describe('alarms', () => {
   it('keep only the newest 50 notices for an administrator', async () => {
     const { world } = start();
     for (let node = 1; node <= 52; node += 1)
-      world.asNode({ kind: 'alarm', topic: 'disk', node: `n${node}`, verdict: 'faulty', text: `${node}` });
+      world.asNode({ kind: 'alarm', fault: 'disk', node: `n${node}`, verdict: 'faulty', text: `${node}` });
 
     const texts = world.chat.machine.people().alarms.emails.map(({ text }) => text);
     expect([texts.length, texts[0], texts.at(-1)]).toEqual([50, '3', '52']);

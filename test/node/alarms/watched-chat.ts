@@ -81,12 +81,11 @@ export class WatchedChat {
       members: () => [...this.reports.keys()],
       ask: async (member) => this.reports.get(member) ?? null,
       submit: async (body) => {
-        if (this.losesCommand()) return false;
+        if (this.losesCommand()) return undefined;
         this.chat.advanceTime(this.nowMs - this.#lastEntryMs);
         this.#lastEntryMs = this.nowMs;
         this.commandCount += 1;
-        this.asNode(body);
-        return true;
+        return this.asNode(body);
       },
       send: async (email, isWanted) => {
         if (!this.isMailServerUp || !(await isWanted())) return 'not-now';

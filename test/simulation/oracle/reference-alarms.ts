@@ -15,7 +15,7 @@ const MAX_NOTICES = 50;
 const isRecipient = (it: RefAccount): boolean => it.isAdministrator && it.bannedBy === null;
 
 export class ReferenceAlarms {
-  /** By topic and node. */
+  /** By fault and node. */
   readonly #told = new Map<string, readonly RefAccount[]>();
   /** The texts that each account has yet to get. */
   readonly #waiting = new Map<number, string[]>();
@@ -28,7 +28,7 @@ export class ReferenceAlarms {
   report(finding: Extract<CommandBody, { kind: 'alarm' }>, machineResult: ChatResult): ChatResult {
     if (machineResult.kind === 'noted') return NOTHING;
 
-    const key = `${finding.topic} ${finding.node}`;
+    const key = `${finding.fault} ${finding.node}`;
     const told = this.#told.get(key) ?? [];
     const all = [...this.#state.accounts.values()].filter(isRecipient);
     const isOver = finding.verdict !== 'faulty';

@@ -37,7 +37,7 @@ export class AlarmJobs {
     }
 
     const verdict = stream.pick(['faulty', 'faulty', 'well', 'unknown', 'removed'] as const);
-    const finding = { topic: 'disk', node: 'n9', verdict, text: `Alarm: the disk is ${verdict}.` } as const;
+    const finding = { fault: 'disk', node: 'n9', verdict, text: `Alarm: the disk is ${verdict}.` } as const;
     for (const host of this.#world.servingHosts) {
       if (host.health.isForeign || host.isPaused || host.process?.node.core?.role !== 'leader') continue;
 

@@ -7,15 +7,14 @@
 import { MINUTE_MS } from '../../../base/units.ts';
 import type { AccountIndex } from '../../ids.ts';
 import { changeNothing, defineInternalCommand, type Decision } from '../../rules/command.ts';
-import { text } from '../../schema/field.ts';
-import type { ValuesOf } from '../../schema/group.ts';
 import {
   alarmKey,
   alarmRecipients,
-  alarmTopic,
-  alarmVerdict,
+  findingFields,
+  isNews,
   noticesOf,
   type Alarm,
+  type Finding,
 } from '../../state/alarms.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -35,16 +34,12 @@ const MAX_GAP_MS = MINUTE_MS;
 /** An administrator's further notices displace the oldest. */
 const MAX_NOTICES = 50;
 
-/** `text` is what administrators read if this finding raises or ends the alarm. */
-const fields = { topic: alarmTopic, node: text, verdict: alarmVerdict, text };
-export type Finding = ValuesOf<typeof fields>;
-
 const NOTED = { kind: 'noted' } as const;
 
 /** The result counts the administrators who get a notice, if the alarm stays raised or ends. */
 export const alarm = defineInternalCommand('alarm', {
   code: 119,
-  fields,
+  fields: findingFields,
   sender: 'node',
   sinceVersion: VERSION_WITH.alarms,
   decide(state, _node, finding): Decision<never> {
@@ -59,7 +54,7 @@ export const alarm = defineInternalCommand('alarm', {
       return withNotices(state, { kind: 'dropAlarm', alarm: now }, told, finding.text);
     }
 
-    const isDue = now.verdict === 'faulty' && (now.topic !== 'down' || now.faultyMs >= DOWN_FOR_MS);
+    const isDue = now.verdict === 'faulty' && (now.fault !== 'down' || now.faultyMs >= DOWN_FOR_MS);
     if (!isDue) return { result: NOTED, changes: [{ kind: 'setAlarm', alarm: now }] };
 
     // A user who becomes an administrator during the fault is told then.
@@ -69,23 +64,12 @@ export const alarm = defineInternalCommand('alarm', {
   },
 });
 
-/** Whether the finding changes anything. A healthy cluster, or a lasting fault, thus adds nothing to the log. */
-export function isNews(state: ChatState, finding: Finding): boolean {
-  const { verdict } = finding;
-  const known = state.alarms.get(alarmKey(finding));
-  if (known === undefined) return verdict === 'faulty';
-  if (verdict !== known.verdict || verdict === 'well') return true;
-
-  const hasUntold = alarmRecipients(state).some((it) => !known.told.includes(it));
-  return verdict === 'faulty' && (!known.isRaised || hasUntold);
-}
-
 /** The alarm with this verdict, and with the time since the last one added. */
-function advanced(state: ChatState, { topic, node, verdict }: Finding): Alarm {
+function advanced(state: ChatState, { fault, node, verdict }: Finding): Alarm {
   const seenMs = Math.floor(state.atMs);
-  const before = state.alarms.get(alarmKey({ topic, node }));
+  const before = state.alarms.get(alarmKey({ fault, node }));
   if (before === undefined)
-    return { topic, node, verdict, seenMs, faultyMs: 0, wellMs: 0, isRaised: false, told: [] };
+    return { fault, node, verdict, seenMs, faultyMs: 0, wellMs: 0, isRaised: false, told: [] };
 
   // Cluster time can go back when a backup is restored.
   const passedMs = Math.max(0, Math.min(seenMs - before.seenMs, MAX_GAP_MS));

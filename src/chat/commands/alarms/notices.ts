@@ -20,7 +20,8 @@ const STEP_TAKEN = operatorResult('', 1);
 
 /**
  * Takes the next step toward sending the account's oldest waiting message. One entry of the log stores the
- * message and updates the notice, so a second leader's copy of the command repeats nothing.
+ * message and updates the notice, so a second leader's copy of the command repeats nothing. The result
+ * is `noted` if no step was taken.
  */
 export const alarmMessage = defineInternalCommand('alarm-message', {
   code: 120,
@@ -34,7 +35,7 @@ export const alarmMessage = defineInternalCommand('alarm-message', {
 });
 
 /** Null if no message waits, or if it must go on waiting for space. */
-export function nextMessageStep(state: ChatState, index: AccountIndex): Decision<never> | null {
+function nextMessageStep(state: ChatState, index: AccountIndex): Decision<never> | null {
   const notice = noticesOf(state, index).find((it) => it.needsMessage);
   const owner = state.accounts.get(index);
   if (notice === undefined || owner === undefined) return null;
