@@ -16,7 +16,8 @@ import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 /** Free space moves up and down with each snapshot, so an alarm needs this margin to end. */
 const ENOUGH_FREE_BYTES = 1.25 * LOG_RESERVE_BYTES;
 const MAX_CAUSE_LENGTH = 400;
-const DOCTOR = 'npx --no conclave doctor';
+/** Without `npx`, because only the command line can adapt that to how Conclave was installed. */
+const DOCTOR = 'conclave doctor';
 
 /** A fault's `detail` has its cause and the next step. */
 const Check = z.union([z.enum(['well', 'unknown']), z.object({ detail: z.string() })]);

@@ -158,7 +158,7 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
     people: theme.people ?? plan.people,
     ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices) }),
     ...(theme.devices !== undefined && theme.guided === undefined && !plan.timers && { outside: true }),
-    ...(theme.devices !== undefined && !plan.timers && drawUpgrade(dice.of('upgrade'), plan.forMs)),
+    ...(theme.devices !== undefined && drawUpgrade(dice.of('upgrade'), plan.forMs)),
     ...(theme.allowsGuest && dice.of('guest').chance(GUEST_SHARE) && { hasGuest: true }),
     ...(theme.retention && { retention: true }),
     ...(theme.refuses && { refuses: true }),

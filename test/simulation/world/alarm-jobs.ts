@@ -1,5 +1,6 @@
+import { DAY_MS } from '../../../src/base/units.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
-import { deviceAccount } from '../clients/workload.ts';
 import { CommandSubmitter } from './command-submitter.ts';
 import type { Stream } from './dice.ts';
 import { MS } from './settings.ts';
@@ -30,8 +31,13 @@ export class AlarmJobs {
 
   #poll(): void {
     const stream = this.#stream;
-    if (stream.chance(0.3)) {
-      const command = { kind: 'grant-admin', name: deviceAccount(stream.below(2)) } as const;
+    if (stream.chance(0.5)) {
+      const name = stream.pick(['chief', 'deputy']);
+      const command = stream.pick<OperatorCommand>([
+        { kind: 'add', name, passwordHash: 'hash', forMs: DAY_MS },
+        { kind: 'grant-admin', name },
+        { kind: stream.chance(0.3) ? 'revoke-admin' : 'grant-admin', name },
+      ]);
       const { host } = new CommandSubmitter(this.#world, stream);
       host?.act(({ service }) => service.nodeCommands.operate('root', command, () => undefined));
     }
