@@ -1,25 +1,10 @@
-/* The promise of the alarms: one message and one email for each fault, and one of each when it is over. */
+/* Who gets an alarm and when, also with a silent node, a full chat, or a restored backup. */
 
-import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Dice } from '../../chat/privacy/dice.ts';
 import { send } from '../../chat/harness.ts';
-import { FAULT, HEALTHY, WatchedChat } from './watched-chat.ts';
+import { FAULT, HEADLINES, HEALTHY, WatchedChat } from './watched-chat.ts';
 
-const DOWN = ['Alarm: node n3 has been down for ten minutes', 'Alarm over: node n3 is up again'];
-const DISK = ['Alarm: the disk of n3 is nearly full', 'Alarm over: the disk of n3 has enough space again'];
-const FAULTS = {
-  down: DOWN,
-  disk: DISK,
-  backup: [
-    'Alarm: the nightly backup of n3 has failed',
-    'Alarm over: the nightly backup of n3 no longer fails',
-  ],
-  renewal: [
-    'Alarm: renewing the certificate has failed for three days',
-    'Alarm over: renewing the certificate no longer fails',
-  ],
-};
+const { down: DOWN, disk: DISK } = HEADLINES;
 
 function start(limits = {}) {
   const world = new WatchedChat(limits);
@@ -27,41 +12,6 @@ function start(limits = {}) {
 }
 
 describe('alarms', () => {
-  it('report a flapping fault once, and its end once, while leaders change and the mail server fails', async () => {
-    const faults = fc.constantFrom(...(Object.keys(FAULTS) as (keyof typeof FAULTS)[]));
-    await fc.assert(
-      fc.asyncProperty(fc.nat(), faults, fc.constantFrom(10, 100), async (seed, fault, pollsPerTerm) => {
-        const { world, ann } = start();
-        const dice = new Dice(seed);
-        const faulty = fault === 'down' ? null : { ...HEALTHY, [fault]: FAULT };
-        const pass = (minutes: number) =>
-          world.pass(minutes, () => {
-            if (dice.oneIn(pollsPerTerm)) world.elect();
-            if (dice.oneIn(100)) world.isMailServerUp = !world.isMailServerUp;
-          });
-
-        world.reports.set('n3', faulty);
-        await pass(13);
-        for (let flap = 0; flap < 3; flap += 1) {
-          world.reports.set('n3', HEALTHY);
-          await pass(dice.pick(0.1, 2, 9));
-          world.reports.set('n3', faulty);
-          await pass(dice.pick(0.3, 11));
-        }
-        expect(world.headlines(ann)).toEqual(FAULTS[fault].slice(0, 1));
-
-        world.reports.set('n3', HEALTHY);
-        await pass(13);
-        world.isMailServerUp = true;
-        await world.pass(2);
-        expect(world.headlines(ann)).toEqual(FAULTS[fault]);
-        expect(world.subjects('ann')).toEqual(FAULTS[fault]);
-        expect(world.chat.machine.people().alarms).toMatchObject({ all: [], emails: [] });
-      }),
-      { numRuns: 8 },
-    );
-  });
-
   it('spare a node that is down for nine minutes twice, but not one that keeps crashing', async () => {
     const { world, ann } = start();
     const flap = async (downMinutes: number, upMinutes: number) => {

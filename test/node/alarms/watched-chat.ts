@@ -15,6 +15,20 @@ export const HEALTHY: HealthReport = { down: 'well', disk: 'well', backup: 'well
 export const FAULT = { detail: 'Repair it.' };
 const POLL_MS = 2_000;
 
+/** The first sentences of the two messages about each fault of n3. */
+export const HEADLINES = {
+  down: ['Alarm: node n3 has been down for ten minutes', 'Alarm over: node n3 is up again'],
+  disk: ['Alarm: the disk of n3 is nearly full', 'Alarm over: the disk of n3 has enough space again'],
+  backup: [
+    'Alarm: the nightly backup of n3 has failed',
+    'Alarm over: the nightly backup of n3 no longer fails',
+  ],
+  renewal: [
+    'Alarm: renewing the certificate has failed for three days',
+    'Alarm over: renewing the certificate no longer fails',
+  ],
+};
+
 export class WatchedChat {
   chat: Chat;
   /** The members. Null is a silent one. */
