@@ -127,6 +127,7 @@ its own, and its source file defines its bytes:`,
     ),
     `A segment consists of records (${linkTo(RECORDS)}). A record's kind is ${records.join(', ')}.`,
     `An entry's kind is one of ${entries.join(', ')}.`,
+    `With a \`site\`, \`notes/certificate\` has the cluster's certificate, its keys, and the state of its orders: a line with a SHA-256 checksum, and a line of JSON (${linkTo('node/certificate/record.ts')}). It is in no log, snapshot or backup. A node fetches a missing or damaged one from its peers.`,
   ];
 }
 

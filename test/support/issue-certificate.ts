@@ -1,13 +1,32 @@
-/* Makes certificates with any name and dates, with the library that acme-client brings. */
+/* Makes certificates with any name and dates, which neither Node nor Debian's openssl can (RFC 5280 §4.1). */
 
-import { KeyObject, webcrypto } from 'node:crypto';
-import { createRequire } from 'node:module';
-import type * as X509 from '@peculiar/x509';
+import { X509Certificate, generateKeyPairSync, sign } from 'node:crypto';
 
-const x509 = createRequire(import.meta.url)('@peculiar/x509') as typeof X509;
-const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+/** A DER value: its tag, its length, and its parts. */
+function der(tag: number, ...parts: readonly (Buffer | string)[]): Buffer {
+  const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  const { length } = content;
+  const longForm = length < 256 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  return Buffer.concat([Buffer.from([tag, ...(length < 128 ? [length] : longForm)]), content]);
+}
 
-interface Wish {
+const sequence = (...parts: readonly Buffer[]): Buffer => der(0x30, ...parts);
+const integer = (value: number): Buffer => der(0x02, Buffer.of(value));
+const objectId = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex'));
+const time = (ms: number): Buffer => der(0x18, new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, ''));
+const commonName = (name: string): Buffer =>
+  sequence(der(0x31, sequence(objectId('550403'), der(0x0c, name))));
+const extension = (id: string, value: Buffer): Buffer => sequence(objectId(id), der(0x04, sequence(value)));
+
+const ECDSA_WITH_SHA256 = sequence(objectId('2a8648ce3d040302'));
+const alternativeName = (name: string): Buffer => extension('551d11', der(0x82, name));
+/** The "CA Issuers" URL, which marks a public authority. */
+const ISSUER_URL = extension(
+  '2b06010505070101',
+  sequence(objectId('2b06010505073002'), der(0x86, 'http://authority.test/issuer.der')),
+);
+
+interface CertificateOptions {
   readonly name: string;
   readonly startsAtMs: number;
   readonly endsAtMs: number;
@@ -16,28 +35,26 @@ interface Wish {
 }
 
 /** Returns the certificate and its key as PEM, and both in one text. */
-export async function issueCertificate({ name, startsAtMs, endsAtMs, issuer }: Wish) {
-  const newKeys = () => webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const keys = await newKeys();
-  const issuerUrl = new x509.AuthorityInfoAccessExtension({
-    caIssuers: ['http://authority.test/issuer.der'],
-  });
+export function issueCertificate({ name, startsAtMs, endsAtMs, issuer }: CertificateOptions) {
+  const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const keys = newKeys();
 
-  const certificate = await x509.X509CertificateGenerator.create({
-    subject: `CN=${name}`,
-    issuer: `CN=${issuer === undefined ? name : 'Unknown Issuer'}`,
-    notBefore: new Date(startsAtMs),
-    notAfter: new Date(endsAtMs),
-    publicKey: keys.publicKey,
-    signingKey: (issuer === undefined ? keys : await newKeys()).privateKey,
-    signingAlgorithm: ALGORITHM,
-    extensions: [
-      new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: name }]),
-      ...(issuer === 'public' ? [issuerUrl] : []),
-    ],
-  });
+  const [version, serialNumber] = [der(0xa0, integer(2)), integer(1)];
+  const body = sequence(
+    version,
+    serialNumber,
+    ECDSA_WITH_SHA256,
+    commonName(issuer === undefined ? name : 'Unknown Issuer'),
+    sequence(time(startsAtMs), time(endsAtMs)),
+    commonName(name),
+    keys.publicKey.export({ type: 'spki', format: 'der' }),
+    der(0xa3, sequence(alternativeName(name), ...(issuer === 'public' ? [ISSUER_URL] : []))),
+  );
+  const signature = sign('sha256', body, (issuer === undefined ? keys : newKeys()).privateKey);
 
-  const cert = `${certificate.toString('pem')}\n`;
-  const key = String(KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }));
+  const cert = String(
+    new X509Certificate(sequence(body, ECDSA_WITH_SHA256, der(0x03, Buffer.of(0), signature))),
+  );
+  const key = String(keys.privateKey.export({ type: 'pkcs8', format: 'pem' }));
   return { cert, key, pem: cert + key };
 }

@@ -55,7 +55,7 @@ export function certificateWarning(
   nowMs: number,
 ): string | null {
   if (record === null)
-    return `${name} has no certificate, so nobody can connect. Order one: npx --no conclave https --accept-terms. Or give your own, with --cert FILE --key FILE`;
+    return `${name} has no certificate, so clients cannot connect. Order one: npx --no conclave https --accept-terms. Or give your own, with --cert FILE --key FILE`;
 
   const { source, certificate } = record;
   const problem = certificate && whyInvalid(certificate, name, nowMs);

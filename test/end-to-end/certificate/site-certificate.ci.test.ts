@@ -10,8 +10,8 @@ import { conclave } from '../../support/conclave.ts';
 import { issueCertificate } from '../../support/issue-certificate.ts';
 import { NAME, launchSite, servedAt } from './site-cluster.ts';
 
-const given = async (days: number, name = NAME) => {
-  const made = await issueCertificate({
+const given = (days: number, name = NAME) => {
+  const made = issueCertificate({
     name,
     startsAtMs: Date.now() - DAY_MS,
     endsAtMs: Date.now() + days * DAY_MS,
@@ -66,6 +66,7 @@ describe("the cluster's certificate", () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
 
     await conclave(cluster, 'backup', join(cluster.folder, 'saved'));
+    await cluster.killAll('SIGTERM');
     const holders = readdirSync(cluster.folder, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name))
@@ -105,7 +106,7 @@ describe("the cluster's certificate", () => {
 
   it('is replaced by a given one that expires earlier, also on a node that was down or lost its file', async () => {
     const { cluster, post, choose, untilShared } = await launchSite(3);
-    const [first, second, foreign] = await Promise.all([given(300), given(30), given(30, 'other.test')]);
+    const [first, second, foreign] = [given(300), given(30), given(30, 'other.test')];
 
     await choose('n1', first.body);
     expect(await untilShared(cluster.ids)).toBe(first.fingerprint);
