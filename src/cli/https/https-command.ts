@@ -10,7 +10,7 @@ import { parseAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
 import type { SharedValues } from '../../config/shared-settings.ts';
-import { ADDRESS_UNIT, type Site } from '../../config/site.ts';
+import { ADDRESS_UNIT, SITE_PORTS, type Site } from '../../config/site.ts';
 import { isTrial, needsSecretText } from '../../config/trial.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { publicUrls } from '../../transport/http/http-gate.ts';
@@ -102,10 +102,14 @@ async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { nam
   printLines(
     '',
     ...summary,
+    ...(plan.kind === 'site' && config.site === undefined ? [plainPortsNote(plan.site)] : []),
     ...(withoutBackups.length === 0 ? [] : NIGHTLY_NOTE),
     ...(await closingLines(config, `https://${nameOf(plan)}`)),
   );
 }
+
+const plainPortsNote = ({ name }: Site): string =>
+  `The ports without TLS now refuse other machines. Move bots to tls://${name}:${SITE_PORTS.clientTls}, and webhooks to https://${name}`;
 
 /** @throws {CliError} unless all members run, because each must restart. */
 function membersOf(cluster: ClusterAnswers): readonly Omit<MemberMachine, 'config'>[] {

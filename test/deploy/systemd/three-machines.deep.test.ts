@@ -184,7 +184,11 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
       writeFileSync(join(shared, 'password.txt'), 'the mail password\n', { mode: 0o600 });
       copyFileSync(await new ScratchFolder().zip('slack.zip', slackWith({})), join(shared, 'slack.zip'));
 
-      await type([...commandsOf(SECTIONS.email), ...commandsOf(SECTIONS.moveIn)]);
+      await type(commandsOf(SECTIONS.email));
+
+      // An import writes to the current folder, and the shared one is read-only.
+      await m1.run('cp /srv/shared/slack.zip /root');
+      await type(commandsOf(SECTIONS.moveIn).map((it) => ({ ...it, line: `cd /root && ${it.line}` })));
       expect(services.mailServer.stdout.match(/^email for .*/gm)).toEqual(['email for ben@example.org']);
       expect(services.mailServer.stdout).toContain(`https://${CHAT_NAME}/#password`);
     });
@@ -285,10 +289,14 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
 
     it('https gives the running cluster HTTPS with failover, and keeps its messages and comments', async () => {
       await m1.run('conclave users registration open');
-      const files = await m1.run(client('files.mjs', 'send', `${m1.address}:6666`));
+      await m1.run(`printf '1|ann|a long password\\n3|ann|from before\\n' | conclave chat`);
       await m2.run('echo "// Rack 4" >> /etc/conclave/cluster.config.json');
 
-      await type(commandsOf(SECTIONS.existing));
+      expect(await type(commandsOf(SECTIONS.existing))).toContain(`Move bots to ${OVER_TLS}`);
+      const history = chatLine('0|ann123|a long password\nsearch|before');
+      expect(await m3.run(history)).toContain('from before');
+
+      const files = await outside.run(client('files.mjs', 'send', OVER_TLS));
       expect(await outside.run(client('files.mjs', 'read', OVER_TLS))).toBe(files);
       expect(await m2.run('cat /etc/conclave/cluster.config.json')).toContain('// Rack 4');
       expect(await m1.run('conclave status')).not.toContain('warning');
