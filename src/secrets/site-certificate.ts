@@ -77,7 +77,7 @@ export function readSiteCertificate(text: string, name: string): SiteCertificate
 
   // One file may be given as both the certificate and the key, which repeats every block.
   const cert = [...new Set([leaf, ...certificates].map(String))].join('');
-  const key = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
   const context = explained('TLS cannot use the certificate. Its key or signature may be too weak.', () =>
     createSecureContext({ cert, key }),
   );

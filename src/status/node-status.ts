@@ -125,7 +125,7 @@ export interface NodeStatus {
   readonly certificateDoubt: string | null;
   /** The certificate that the cluster holds. Present if the configuration has a `site`. */
   readonly siteCertificate?: SiteCertificateStatus;
-  /** Why the cluster's certificate was not renewed, as a sentence. Present after three days of that. */
+  /** Why the cluster's certificate was not renewed. Present after three days, or if it expires soon. */
   readonly renewalFailure?: string;
   /**
    * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.

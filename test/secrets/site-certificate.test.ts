@@ -12,7 +12,7 @@ const other = issueCertificate({ ...wish, name: '*.example.test' });
 
 const check = (text: string, name = NAME, day = 20) => checkSiteCertificate(text, name, day * DAY_MS);
 const keyAs = (options: object): string =>
-  String(createPrivateKey(key).export({ type: 'sec1', format: 'pem', ...options }));
+  createPrivateKey(key).export({ type: 'sec1', format: 'pem', ...options });
 
 describe('checkSiteCertificate', () => {
   it.each([

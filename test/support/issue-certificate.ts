@@ -55,6 +55,6 @@ export function issueCertificate({ name, startsAtMs, endsAtMs, issuer }: Certifi
   const cert = String(
     new X509Certificate(sequence(body, ECDSA_WITH_SHA256, der(0x03, Buffer.of(0), signature))),
   );
-  const key = String(keys.privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  const key = keys.privateKey.export({ type: 'pkcs8', format: 'pem' });
   return { cert, key, pem: cert + key };
 }

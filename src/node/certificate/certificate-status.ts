@@ -1,4 +1,4 @@
-/* What a node reports about the cluster's certificate: its status, and the warnings with their fixes. Pure. */
+/* What a node reports about the cluster's certificate: its status, and warnings with their fixes. Pure. */
 
 import { DAY_MS } from '../../base/units.ts';
 import { EXPIRY_WARNING_MS } from '../../secrets/certificate.ts';

@@ -1,4 +1,4 @@
-/* The file in which a node keeps the record of the certificate. Its first line is a checksum of the second. */
+/* A node's file with the record of the certificate. Its first line is a checksum of the second. */
 
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -5,7 +5,7 @@ import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 /** A key for an account or a certificate, as PEM. */
 export function newPrivateKey(): string {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  return String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  return privateKey.export({ type: 'pkcs8', format: 'pem' });
 }
 
 /**

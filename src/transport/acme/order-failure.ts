@@ -31,7 +31,6 @@ export function failureFrom(error: unknown): OrderFailure {
   const why = text
     .replaceAll(/[\p{C}\s]+/gu, ' ')
     .slice(0, MAX_WHY_LENGTH)
-    .toWellFormed()
     .replace(/[. ]+$/, '');
 
   const { cause = 'authority', retryAfterMs = 0 } = error instanceof OrderError ? error.details : {};

@@ -1,4 +1,4 @@
-/* Port 80 of a `site`. It answers the challenges of a certificate authority, and redirects all else to HTTPS. */
+/* Port 80 of a `site`. It answers a certificate authority's challenges, and redirects all else to HTTPS. */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { SocketSlots } from '../socket-slots.ts';

@@ -1,4 +1,4 @@
-/* The cluster's certificate over time, on real nodes. Pebble's certificates last seconds where expiry matters. */
+/* The cluster's certificate over time, on real nodes. Where expiry matters, certificates last seconds. */
 
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

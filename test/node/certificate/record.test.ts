@@ -1,4 +1,4 @@
-/* The merge of the certificate's record, and the schedule of orders. Both are pure, so certificates are fakes. */
+/* The merge of the certificate's record, and the schedule of orders. The certificates here are fakes. */
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -56,7 +56,7 @@ describe('mergeRecords', () => {
     certificate: fc.option(fc.tuple(small, small, small, fc.boolean()).map((fields) => held(...fields))),
   });
 
-  it('gives the same record in any order, with repetitions, and through other nodes', () => {
+  it('gives the same record in any order, with repetitions, and through other nodes', async () => {
     const mergeAll = (records: readonly CertificateRecord[]) => records.reduce(mergeRecords);
     const cases = fc
       .array(anyRecord, { minLength: 2, maxLength: 5 })
@@ -74,7 +74,7 @@ describe('mergeRecords', () => {
       expect(merged.generation).toBe(Math.max(...records.map(({ generation }) => generation)));
       expect(merged.certificate?.isForName === true).toBe(records.some((it) => it.certificate?.isForName));
     });
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(2_000) });
+    await fc.assert(property, { seed: SEED, numRuns: randomRuns(2_000) });
   });
 
   it.each([
@@ -105,7 +105,7 @@ describe('the schedule of orders', () => {
     expect(mayOrder(recordWith(held(1, 0, 90), { source: { kind: 'given' } }), 99 * DAY_MS)).toBe(false);
   });
 
-  it("stays within Let's Encrypt's limits and Retry-After, however orders fail or their nodes die", () => {
+  it("stays within Let's Encrypt's limits and Retry-After, however orders fail or their nodes die", async () => {
     const outcome = fc.record({
       isIssued: fc.boolean(),
       crashes: fc.boolean(),
@@ -137,7 +137,7 @@ describe('the schedule of orders', () => {
       expect(mostWithin(orders, HOUR_MS)).toBeLessThan(5);
       expect(mostWithin(issues, 7 * DAY_MS)).toBeLessThanOrEqual(5);
     });
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(1_000) });
+    await fc.assert(property, { seed: SEED, numRuns: randomRuns(1_000) });
   });
 
   it('lets an operator skip the back-off, but neither Retry-After nor a running order', () => {

@@ -1,4 +1,4 @@
-/* Three nodes' records in one process, with disks that can fail or hang, and an authority that is a function. */
+/* Three nodes' records in one process, with disks that can fail or hang, and a fake authority. */
 
 import { pino } from 'pino';
 import { afterEach, describe, expect, it, vi } from 'vitest';
