@@ -67,8 +67,8 @@ export class LeaderDuties<Result> {
   /** Null until the scan has begun. The scan is *blocked* while its next entry is only on disk. */
   #logEndScan: LogEndSessions | null = null;
   /**
-   * Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it
-   * only after an election timeout.
+   * Each node's latest incarnation request that arrived while `#intake` was null, or while the node's log
+   * had stalled. Its sender would repeat it only after an election timeout.
    */
   readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
   /**
@@ -182,6 +182,7 @@ export class LeaderDuties<Result> {
     if (intake === null || this.#isDiskFull) return;
     this.#endSilentNodes(intake);
     this.#endNonMembers(intake);
+    this.#retryEarlyRequests();
   }
 
   /** Accepts a node's batch of commands, or sends it a refusal. */
@@ -208,16 +209,32 @@ export class LeaderDuties<Result> {
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
     if (this.#policy === null || this.#isDiskFull) return;
 
+    // The nonce `ENDED` asks to end the sender's incarnation, so that node is stopping. Any other request
+    // must wait while the sender's log has stalled, because the next tick would end the new incarnation.
+    const isStarting = payload.nonce !== ENDED;
+    const isStalled = isStarting && this.#hasStalledLog(from);
     const intake = this.#readyIntake();
-    if (intake !== null) {
+    if (intake !== null && !isStalled) {
+      this.#earlyRequests.delete(from);
       intake.acceptIncarnation(from, payload);
       return;
     }
 
-    // Keep the request until there is an intake. The nonce `ENDED` asks to end the sender's incarnation, so
-    // that node is stopping, not ready.
-    if (payload.nonce !== ENDED) this.#readyNodes.add(from);
+    if (isStarting && !isStalled) this.#readyNodes.add(from);
     this.#earlyRequests.set(from, payload);
+  }
+
+  /** The failure detector learns of progress only at a tick, so the node may have caught up since. */
+  #hasStalledLog(node: NodeId): boolean {
+    const { peers, guests, commitIndex } = this.#parts.core;
+    const isBehind = [...peers, ...guests].some(
+      ({ id, matchIndex }) => id === node && matchIndex < commitIndex,
+    );
+    return isBehind && this.#failureDetector.isSilent(node);
+  }
+
+  #retryEarlyRequests(): void {
+    for (const [from, payload] of this.#earlyRequests) this.onIncarnationRequest(from, payload);
   }
 
   administer(request: Exclude<AdminRequest, { kind: 'take-snapshot' }>, done: AdminDone): void {
@@ -302,8 +319,7 @@ export class LeaderDuties<Result> {
     // The scan is complete. Open the intake, and pass it the requests that had to wait.
     this.#clock.observe(core.log.lastClusterTimeMs, nowMs());
     this.#intake = new LeaderIntake(sessions, this.#clock);
-    for (const [from, payload] of this.#earlyRequests) this.onIncarnationRequest(from, payload);
-    this.#earlyRequests.clear();
+    this.#retryEarlyRequests();
   }
 
   /**

@@ -206,9 +206,13 @@ export class FailureDetector {
   }
 
   silentNodes(): readonly NodeId[] {
-    const isSilent = ({ ticksUnheard, ticksStalled }: PeerLiveness): boolean =>
-      ticksUnheard >= this.#limitTicks || ticksStalled >= this.#limitTicks;
-    return [...this.#nodes].filter(([, node]) => isSilent(node)).map(([peer]) => peer);
+    return [...this.#nodes.keys()].filter((peer) => this.isSilent(peer));
+  }
+
+  /** False for a node that is not watched. */
+  isSilent(peer: NodeId): boolean {
+    const node = this.#nodes.get(peer);
+    return node !== undefined && Math.max(node.ticksUnheard, node.ticksStalled) >= this.#limitTicks;
   }
 
   /** Ticks since this peer's last message, or null if it is not watched. */

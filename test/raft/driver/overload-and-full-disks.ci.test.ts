@@ -154,6 +154,30 @@ describe('a follower that sends messages but makes no progress', () => {
     expect(cluster.runTicks(TEST_SETTINGS.silenceTicks + 20, isReportedSilent)).toBe(true);
   });
 
+  it('is readmitted only once its log grows again', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const stuckFollower = cluster.nodes.find((member) => member !== leader)!;
+    const admissions = () => stuckFollower.events.filter(({ kind }) => kind === 'incarnation-began').length;
+    const admissionsBefore = admissions();
+    cluster.shouldDeliver = ({ from, bytes }) => {
+      const frame = decodeFrame(bytes);
+      const isAcceptance = frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted';
+      return from !== stuckFollower.id || !isAcceptance;
+    };
+
+    // Each entry brings the follower the commit index, so it learns that its incarnation has ended.
+    for (let round = 0; round < 3 * TEST_SETTINGS.silenceTicks; round += 1) {
+      cluster.submit(leader, `command ${round}`);
+      cluster.runTicks(1, () => false);
+    }
+    expect(leader.events.filter(({ kind }) => kind === 'node-silent')).toHaveLength(1);
+    expect(admissions()).toBe(admissionsBefore);
+
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(TEST_SETTINGS.silenceTicks, () => admissions() > admissionsBefore)).toBe(true);
+  });
+
   it('counts as silent if it sends only pre-vote requests', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
