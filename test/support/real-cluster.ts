@@ -13,6 +13,7 @@ import { newSecret, type Credentials } from '../../src/secrets/cluster-keys.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
 import { buildProgram, withNextRules } from './build-program.ts';
+import { FaultyDisks } from './faulty-disks.ts';
 import { LineClient } from './line-client.ts';
 import { NEXT } from './next-rules.ts';
 import { ReservedPorts } from './reserved-ports.ts';
@@ -69,6 +70,8 @@ export interface RealClusterOptions {
   readonly nextRules?: boolean;
   /** Whether the nodes have the V8 flags of production. Set it in tests that measure memory or time. */
   readonly tuned?: boolean;
+  /** Whether the test will use `disks`. */
+  readonly faultyDisks?: boolean;
 }
 
 /** Runs nodes n1, n2, … as real processes, with their configuration and data in a temporary folder. */
@@ -80,6 +83,7 @@ export class RealCluster {
   readonly ports: ReservedPorts;
   /** The entry point of the nodes' program, if it has the unreleased rules. It also runs as `conclave`. */
   readonly nextProgram: string | undefined;
+  readonly #disks: FaultyDisks | undefined;
   readonly #processes: LocalCluster;
   readonly #lines = new Map<string, string[]>();
   readonly #clients: LineClient[] = [];
@@ -90,7 +94,9 @@ export class RealCluster {
     ports: ReservedPorts,
     launch: { readonly flags: readonly string[]; readonly variables: Readonly<Record<string, string>> },
     nextProgram?: string,
+    disks?: FaultyDisks,
   ) {
+    this.#disks = disks;
     this.nextProgram = nextProgram;
     this.folder = folder;
     this.ports = ports;
@@ -100,7 +106,8 @@ export class RealCluster {
       config,
       onLine: (node, line) => this.#linesOf(node).push(line),
       onExit: () => undefined,
-      ...launch,
+      flags: launch.flags,
+      variables: { ...launch.variables, ...disks?.variables },
       ...(nextProgram !== undefined && { program: nextProgram }),
     });
   }
@@ -173,7 +180,8 @@ export class RealCluster {
       ? await buildProgram(join(folder, 'program'), undefined, [withNextRules])
       : undefined;
     const flags = options.tuned ? NODE_FLAGS : SHORT_LIFE_FLAGS;
-    return new RealCluster(folder, loadConfig(file), reserved, { flags, variables }, nextProgram);
+    const disks = options.faultyDisks ? new FaultyDisks(folder) : undefined;
+    return new RealCluster(folder, loadConfig(file), reserved, { flags, variables }, nextProgram, disks);
   }
 
   /** Prepares a cluster, starts all nodes, and waits until they are ready and use the newest rules. */
@@ -261,6 +269,11 @@ export class RealCluster {
     const node = this.config.nodes.find((candidate) => candidate.id === id);
     if (node === undefined) throw new Error(`there is no ${id}`);
     return node;
+  }
+
+  get disks(): FaultyDisks {
+    if (this.#disks === undefined) throw new Error('the cluster needs the option faultyDisks');
+    return this.#disks;
   }
 
   dataDir(id: string): string {
