@@ -21,7 +21,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Only {{ $value }} nodes of {{ $labels.job }} can store messages, which is not a majority.'
-          description: 'Run "conclave doctor" to see which nodes are down, have a full disk, or lack their data folder. If all are healthy, Prometheus cannot reach them.'
+          description: 'Run "conclave doctor" to see which nodes are down, have a full or hung disk, or lack their data folder. If all are healthy, Prometheus cannot reach them.'
 
       - alert: ConclaveTwoClusters
         expr: sum by (job) (conclave_raft_is_leader) > 1
@@ -63,7 +63,7 @@ groups:
           severity: critical
         annotations:
           summary: 'If one more node of {{ $labels.job }} fails, the chat stops, or pictures and files are lost.'
-          description: 'Run "conclave doctor" to see which nodes are down, recovering, out of disk space, or missing files. Do not stop another node until they are healthy.'
+          description: 'Run "conclave doctor" to see which nodes are down, recovering, unable to write, or missing files. Do not stop another node until they are healthy.'
 
       - alert: ConclaveFilesLost
         expr: min by (job) (conclave_files_lost) > 0
@@ -87,6 +87,15 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} is full or will be soon.'
           description: 'Free up space, or move the data folder to a larger disk. A node with a full disk stores no new messages, and resumes automatically.'
+
+      - alert: ConclaveDiskStalled
+        expr: conclave_disk_stalled == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} hangs, so that node counts as down.'
+          description: 'Check the disk and "dmesg" on its machine. The node resumes automatically when the disk responds.'
 
       - alert: ConclaveNoBackup
         # The node that served the last backup may be down, so its last value counts for two more days. A new

@@ -14,6 +14,7 @@ import {
   type FilePart,
 } from './disk.ts';
 import type { NodeDisk } from './node-disk.ts';
+import { PendingWrites } from './pending-writes.ts';
 
 /**
  * The result of a folder check. `there`: the folder is intact. `written-again`: files were deleted and have
@@ -36,6 +37,8 @@ const INTACT: FolderState = { kind: 'there' };
  * create, rename or remove a file also update the set of held files.
  */
 export class GuardedDisk implements Disk {
+  /** The calls of `sync` and `writeInOrder` that wait for the disk. */
+  readonly pendingWrites = new PendingWrites();
   readonly #disk: NodeDisk;
   readonly #lock: FolderLock;
   readonly #held = new HeldFiles();
@@ -125,11 +128,18 @@ export class GuardedDisk implements Disk {
   }
 
   sync(name: string, done: DiskDone): void {
-    this.#disk.sync(name, done);
+    const finish = this.pendingWrites.begin();
+    this.#disk.sync(name, (error) => {
+      finish();
+      done(error);
+    });
   }
 
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
+    const finish = this.pendingWrites.begin();
     this.#disk.writeInOrder(name, parts, (error) => {
+      finish();
+
       // `not-found` can only come from opening the file, which for a log file of an earlier run happens at
       // its first use. So nothing was written yet, and the write can be repeated if `checkFolder` restores
       // the file.

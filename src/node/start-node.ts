@@ -25,6 +25,8 @@ import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
 import type { NodeMeters } from './monitoring/node-meters.ts';
 import { BackupNotes } from './backups/backup-notes.ts';
 import { isMountPoint } from '../disk/mount-point.ts';
+import { DiskProbe } from '../disk/disk-probe.ts';
+import { StallWatch } from '../disk/stall-watch.ts';
 import { NightlyReportWatch } from './backups/nightly-report.ts';
 import { FolderKey, NodeKeys } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
@@ -122,6 +124,7 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     if (copy !== null) logger.info(`copied the data of an older release to ${copy}, before its upgrade`);
   });
   logRecovered(logger, folder);
+  const diskStall = new StallWatch(folder.pendingWrites, new DiskProbe(folderPath));
 
   const startup: Startup = {
     self: nodeId,
@@ -133,10 +136,11 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     listenForMembersMs,
     folder,
     folderPath,
+    diskStall,
     halt,
     alarms,
     eventLoopWatch: new EventLoopWatch(),
-    resources: [folder],
+    resources: [folder, diskStall],
   };
 
   // If a later stage fails, whatever has been opened by then is closed again.
@@ -164,6 +168,7 @@ interface Startup {
   readonly listenForMembersMs: number;
   readonly folder: RaftFolder;
   readonly folderPath: string;
+  readonly diskStall: StallWatch;
   readonly halt: Halt;
   readonly alarms: Alarms;
   readonly eventLoopWatch: EventLoopWatch;
@@ -290,7 +295,7 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
   const credentials = () => keys?.credentials ?? PLAIN;
 
   const clock = fileClockOf(() => replication.clock);
-  const files = new NodeFiles({ self, folderPath, logger, credentials, clock });
+  const files = new NodeFiles({ self, folderPath, logger, credentials, clock, diskStall: startup.diskStall });
   resources.push(files);
 
   // `links` and `replication` need each other. The links use `replication` only once their port is open, so
@@ -334,6 +339,7 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
     peers: { others, send: (...message) => files.peers.sendMessage(...message) },
     reachPeer: peerReach({ others, request: (peer) => files.peers.heapOf(peer) }),
     files,
+    diskStall: startup.diskStall,
     watch: startup.eventLoopWatch,
     listenForMembersMs: startup.listenForMembersMs,
     maxConnections: () => connectionLimits().clients,

@@ -129,6 +129,8 @@ export interface Sample {
   readonly meters: StreamMeters;
   /** Attached files. */
   readonly files: FilesStatus;
+  /** As in `/status`. */
+  readonly diskStalled?: boolean;
 }
 
 export interface StreamEntry {

@@ -98,6 +98,11 @@ export interface NodeStatus {
   /** The disk hangs, so the node counts as down. */
   readonly diskStalled?: boolean;
   /**
+   * The disk hangs: a write has waited five seconds. The node then counts as down, and serves no clients.
+   * Release 1.2.0 lacks this field.
+   */
+  readonly diskStalled?: boolean;
+  /**
    * The data folder is no longer at its path, so stored data may be lost when the node stops. A warning in
    * `alarms` explains the fix.
    */

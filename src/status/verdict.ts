@@ -4,6 +4,7 @@
  * not import from Node.js.
  */
 
+import { joinWithAnd } from '../base/join-with-and.ts';
 import type { FilesStatus, RaftRole } from './cluster-events.ts';
 
 /** What a running node reports about its role, in `/status` or in a sample of `/events`. */
@@ -14,6 +15,8 @@ export interface RoleReport {
   readonly standing: 'voting' | 'recovering' | 'starting';
   readonly term: number;
   readonly leader: string | null;
+  /** A node whose disk hangs still names its leader, but counts as down. */
+  readonly diskStalled?: boolean;
 }
 
 /** Returns the size of a majority of this many voters. */
@@ -36,8 +39,24 @@ export function followersOf<Report extends RoleReport>(
 ): readonly Report[] {
   if (leader === null) return [];
   return voters.filter(
-    (voter) => voter.standing !== 'recovering' && voter.term === leader.term && voter.leader === leader.node,
+    ({ standing, diskStalled, term, leader: followed }) =>
+      standing !== 'recovering' && diskStalled !== true && term === leader.term && followed === leader.node,
   );
+}
+
+/**
+ * Returns the summary of a cluster that lacks a majority because disks hang, and otherwise null.
+ * @param voters the reports of the voters that respond.
+ */
+export function stalledMajorityText(voters: readonly RoleReport[], voterCount: number): string | null {
+  const stalled = voters.filter(({ diskStalled }) => diskStalled === true).map(({ node }) => node);
+  const storingCount = voters.length - stalled.length;
+  if (stalled.length === 0 || storingCount >= quorumOf(voterCount)) return null;
+
+  const cause =
+    stalled.length === 1 ? `the disk of ${stalled[0]} hangs` : `the disks of ${joinWithAnd(stalled)} hang`;
+  if (storingCount === 0) return `no node can store messages: ${cause}`;
+  return `only ${storingCount} of ${voterCount} nodes can store messages, need ${quorumOf(voterCount)}: ${cause}`;
 }
 
 /** Returns how many followers a leader has beyond a majority. Negative if it has no majority. */

@@ -22,6 +22,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { MIB } from '../base/units.ts';
 import { diskSpace } from '../disk/disk-space.ts';
 import { isNotFound } from '../disk/disk.ts';
+import { DiskStalledError, type DiskStall } from '../disk/stall-watch.ts';
 import {
   FileFolderError,
   rethrowAsFolderError,
@@ -66,12 +67,27 @@ export class FileFolder {
   /** The temporary files of this process. */
   readonly unfinished = new Set<string>();
   readonly #reserveBytes: number;
+  readonly #diskStall: DiskStall | undefined;
   /** Bytes written since the last check of free space. */
   #bytesSinceCheck = 0;
 
-  constructor(path: string, reserveBytes = LOG_RESERVE_BYTES) {
+  constructor(path: string, reserveBytes = LOG_RESERVE_BYTES, diskStall?: DiskStall) {
     this.path = path;
     this.#reserveBytes = reserveBytes;
+    this.#diskStall = diskStall;
+  }
+
+  /**
+   * Runs work for a caller that could turn to another node.
+   * @throws {FileFolderError} `stalled` as soon as the disk hangs.
+   */
+  async unlessHung<Value>(work: () => Promise<Value>): Promise<Value> {
+    try {
+      return await (this.#diskStall?.unlessStalled(work) ?? work());
+    } catch (cause) {
+      if (cause instanceof DiskStalledError) throw new FileFolderError('stalled', cause.message, { cause });
+      throw cause;
+    }
   }
 
   /**

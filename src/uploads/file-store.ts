@@ -235,7 +235,7 @@ export class FileStore {
     this.#unsent.add(arrival, account, 0);
 
     try {
-      return await this.#track(this.#storeUpload(arrival, incoming));
+      return await this.#options.folder.unlessHung(() => this.#track(this.#storeUpload(arrival, incoming)));
     } catch (error) {
       this.#abortUpload(id, arrival, error as Error);
       throw error;

@@ -97,9 +97,10 @@ export class UploadError extends Error {
 
 /**
  * `full`: there is no disk space. `damaged`: the bytes do not match their checksum. `taken`: a different file
- * has this ID. `gone`: the data folder is missing. `unwritable`: any other error of the system.
+ * has this ID. `gone`: the data folder is missing. `stalled`: the disk hangs. `unwritable`: any other error
+ * of the system.
  */
-export type FileFolderFault = 'full' | 'damaged' | 'taken' | 'gone' | 'unwritable';
+export type FileFolderFault = 'full' | 'damaged' | 'taken' | 'gone' | 'stalled' | 'unwritable';
 
 /** A file could not be stored or found. */
 export class FileFolderError extends Error {

@@ -22,6 +22,7 @@ tests:
       - { series: 'conclave_disk_free_bytes{job="conclave", instance="n1"}', values: '50x60' }
       - { series: 'conclave_disk_size_bytes{job="conclave", instance="n1"}', values: '100x60' }
       - { series: 'conclave_disk_full{job="conclave", instance="n1"}', values: '0x60' }
+      - { series: 'conclave_disk_stalled{job="conclave", instance="n1"}', values: '0x60' }
       - { series: 'conclave_limit_used_ratio{job="conclave", limit="filesMB"}', values: '0.79x60' }
       - { series: 'conclave_chat_memory_used_bytes{job="conclave", instance="n1"}', values: '50x60' }
       - { series: 'conclave_chat_memory_limit_bytes{job="conclave", instance="n1"}', values: '100x60' }
@@ -64,6 +65,7 @@ tests:
       - { series: 'conclave_raft_elections_total{job="conclave", instance="n1"}', values: '0+1x60' }
       - { series: 'conclave_disk_free_bytes{job="conclave", instance="n1"}', values: '90x60' }
       - { series: 'conclave_disk_size_bytes{job="conclave", instance="n1"}', values: '1000x60' }
+      - { series: 'conclave_disk_stalled{job="conclave", instance="n1"}', values: '1x60' }
       - { series: 'conclave_chat_memory_used_bytes{job="conclave", instance="n1"}', values: '90x60' }
       - { series: 'conclave_chat_memory_limit_bytes{job="conclave", instance="n1"}', values: '100x60' }
       - { series: 'conclave_limit_used_ratio{job="conclave", limit="filesMB"}', values: '0.8x60' }
@@ -99,6 +101,7 @@ tests:
           - { labels: '{alertname="ConclaveNodeDown"}', value: 1 }
           - { labels: '{alertname="ConclaveCannotLoseAnotherNode"}', value: 1 }
           - { labels: '{alertname="ConclaveDiskFullSoon"}', value: 1 }
+          - { labels: '{alertname="ConclaveDiskStalled"}', value: 1 }
           - { labels: '{alertname="ConclaveNoBackup"}', value: 1 }
           - { labels: '{alertname="ConclaveLimitNearlyReached"}', value: 1 }
           - { labels: '{alertname="ConclaveChatMemoryNearLimit"}', value: 1 }

@@ -77,6 +77,7 @@ describe('Prometheus and Grafana files', () => {
       'CannotLoseAnotherNode',
       'FilesLost',
       'DiskFullSoon',
+      'DiskStalled',
       'NoBackup',
       'NightlyBackupFailed',
       'LimitNearlyReached',

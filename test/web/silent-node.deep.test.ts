@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { pipeline } from 'node:stream';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { checkReady } from '../../src/cli/api/query-node.ts';
 import { restart } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
@@ -34,7 +35,7 @@ async function setUp(route: string) {
   const ports = new ReservedPorts();
   const [port = 0, proxyPort = 0] = await ports.take(2);
   const publicUrl = `http://127.0.0.1:${port}`;
-  cluster = await RealCluster.launch(route === 'directly' ? {} : { publicUrl });
+  cluster = await RealCluster.launch({ faultyDisks: true, ...(route !== 'directly' && { publicUrl }) });
   ports.release();
   let upstream = 'n1';
   startProxy(proxyPort, () => cluster.node(upstream).http.port);
@@ -140,6 +141,24 @@ describe.each(['directly', 'through a proxy'])('a page that reaches a frozen nod
 
     await page.waitForFunction(() => document.querySelector<HTMLImageElement>('.picture img')?.naturalWidth);
     await page.getByRole('option', { name: /tada/ }).waitFor();
+  });
+});
+
+describe.each(['directly', 'through a proxy'])('a page that reaches a node with a hung disk %s', (route) => {
+  it('repeats its upload at another node, and posts the file once', async () => {
+    const { page, reroute } = await setUp(route);
+    cluster.disks.hang('n1');
+    await attach('note.bin', randomBytes(2_000));
+    await ann.send('the file');
+
+    await until('n1 is not ready', async () => !(await checkReady(cluster.node('n1').http)));
+    reroute();
+    await page
+      .getByRole('link', { name: /note\.bin/ })
+      .first()
+      .waitFor();
+    await page.locator('.attached li').waitFor({ state: 'detached' });
+    expect(await ann.messages()).toHaveLength(1);
   });
 });
 

@@ -230,8 +230,8 @@ const distinctAddresses = (addresses: readonly string[]): readonly string[] =>
  * Ranks a node as a backup source; lower is better. Nodes whose disk cannot take the snapshot come last.
  * Among equals, a follower comes before the leader, which is already busy.
  */
-function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
-  const diskPenalty = diskFull || folderGone ? 2 : 0;
+function sourcePenalty({ diskFull, diskStalled, folderGone, role }: NodeStatus): number {
+  const diskPenalty = diskFull || diskStalled === true || folderGone ? 2 : 0;
   const leaderPenalty = role === 'leader' ? 1 : 0;
   return diskPenalty + leaderPenalty;
 }

@@ -14,7 +14,14 @@ import {
   type Copies,
 } from '../../status/file-copies.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
-import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } from '../../status/verdict.ts';
+import {
+  countSpareNodes,
+  countSpareVotes,
+  findLeader,
+  followersOf,
+  quorumOf,
+  stalledMajorityText,
+} from '../../status/verdict.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { withTooOldAsDown } from '../api/too-old.ts';
@@ -56,10 +63,8 @@ export function judgeCluster(all: readonly NodeAnswer[]): Verdict {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const leader = findLeader(up);
   const voters = votersAmong(answers);
-  const followers = followersOf(
-    leader,
-    up.filter(({ node }) => voters.has(node)),
-  );
+  const votersUp = up.filter(({ node }) => voters.has(node));
+  const followers = followersOf(leader, votersUp);
 
   // The cluster works if a majority both follows the leader and can store new entries.
   const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
@@ -74,6 +79,9 @@ export function judgeCluster(all: readonly NodeAnswer[]): Verdict {
     if (splitAdvice !== null) return splitAdvice;
     const unreadable = rejectedKeyLine(answers) ?? tooOldLine(answers);
     if (!healthy && unreadable !== null) return unreadable;
+
+    const stalled = stalledMajorityText(votersUp, voters.size);
+    if (stalled !== null) return stalled;
 
     if (leader === null) return lineWithoutLeader(voters, up);
     const unwritable = unwritableReason(voters.size, leader, followers);
@@ -144,13 +152,13 @@ export function votersAmong(answers: readonly NodeAnswer[]): ReadonlySet<string>
 
 /**
  * Checks the copies of uploaded files on all running members, including learners. A node that has lost its
- * folder has no files.
+ * folder has no files, and one whose disk hangs serves none.
  */
 function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   const members = new Set(membersOf(answers).map(({ id }) => id));
   return assessCopies(
     answers.flatMap((answer) => {
-      if (answer.kind === 'down' || answer.status.folderGone) return [];
+      if (answer.kind === 'down' || answer.status.folderGone || answer.status.diskStalled === true) return [];
       const { node, appliedIndex, files } = answer.status;
       return members.size === 0 || members.has(node) ? [{ node, appliedIndex, files }] : [];
     }),

@@ -90,7 +90,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
     paint(STYLES[state], `${state}: ${verdict.line}`),
     '',
     paint('bold', head),
-    ...body.map((line, index) => paint(answers[index]?.kind === 'down' ? 'red' : 'dim', line)),
+    ...body.map((line, index) => paint(isDown(answers[index]) ? 'red' : 'dim', line)),
     '',
     ...verdict.hints,
     ...new Set(answers.flatMap((answer) => (answer.kind === 'up' ? (answer.status.notices ?? []) : []))),
@@ -126,7 +126,14 @@ function overallState(
 
 /** Whether a node has intact data, and stores the new entries of this leader. */
 const storesFor = (leader: string | null, status: NodeStatus): boolean =>
-  status.leader === leader && status.standing === 'voting' && !status.diskFull && !status.folderGone;
+  status.leader === leader &&
+  status.standing === 'voting' &&
+  !status.diskFull &&
+  status.diskStalled !== true &&
+  !status.folderGone;
+
+const isDown = (answer: NodeAnswer | undefined): boolean =>
+  answer?.kind !== 'up' || answer.status.diskStalled === true;
 
 function nodeRow(answer: NodeAnswer, highestCommit: number): readonly string[] {
   if (answer.kind === 'down') {
@@ -138,7 +145,7 @@ function nodeRow(answer: NodeAnswer, highestCommit: number): readonly string[] {
   const { status } = answer;
   return [
     status.node,
-    status.role,
+    isDown(answer) ? 'down' : status.role,
     String(status.term),
     status.leader ?? '-',
     String(status.commitIndex),
@@ -160,6 +167,7 @@ function noteOf(status: NodeStatus): string {
   // Of the uploaded files that this node lacks, the `lost` ones exist on no node and cannot be fetched.
   const pendingFiles = missing - lost;
   return [
+    status.diskStalled === true ? 'its disk hangs' : '',
     status.standing === 'recovering' ? 'recovering' : '',
     member?.role === 'learner' ? 'learner' : '',
     status.members.length > 0 && member === undefined ? 'not a member' : '',

@@ -43,6 +43,7 @@ interface ClusterEventsParts {
   /** The number of connected clients. */
   readonly connections: () => number;
   readonly files: () => FilesStatus;
+  readonly isDiskStalled?: () => boolean;
   /** The members in the log, or those in the configuration while the log has none. */
   readonly members: () => readonly StreamMember[];
   /** Milliseconds since 1970, by a clock that never goes back. */
@@ -162,6 +163,7 @@ export class ClusterEvents implements EventStream {
         core: core(),
         connections: connections(),
         files: files(),
+        diskStalled: this.#parts.isDiskStalled?.() === true,
         ...timing,
         ...measured,
       }),
@@ -317,12 +319,22 @@ interface SampleSources {
   readonly sent: readonly StreamTraffic[];
   readonly meters: StreamMeters;
   readonly files: FilesStatus;
+  readonly diskStalled: boolean;
 }
 
 /** Builds a sample of the node's current state. Pure. */
 function buildSample(sources: SampleSources): Sample {
   const { node, atMs, core, appliedIndex, connections, tickMs, uncountedMs, sent, meters, files } = sources;
-  const common = { kind: 'sample', node, atMs, connections, sent, meters, files } as const;
+  const common = {
+    kind: 'sample',
+    node,
+    atMs,
+    connections,
+    sent,
+    meters,
+    files,
+    diskStalled: sources.diskStalled,
+  } as const;
 
   if (core === null)
     return {

@@ -154,9 +154,18 @@ const countVoters = ({ members }: NodeStatus): number =>
  * Whether the node counts toward the majority for a new command. `conclave status` uses the same rule. A
  * node's `standing` is `voting` unless it is starting, or recovering from lost data.
  */
-function isInQuorum({ node, members, standing, leader, diskFull, folderGone }: NodeStatus): boolean {
+function isInQuorum({
+  node,
+  members,
+  standing,
+  leader,
+  diskFull,
+  diskStalled,
+  folderGone,
+}: NodeStatus): boolean {
   const isVoter = members.some(({ id, role }) => id === node && role === 'voter');
-  return isVoter && standing === 'voting' && leader !== null && !diskFull && !folderGone;
+  const canStore = !diskFull && diskStalled !== true && !folderGone;
+  return isVoter && standing === 'voting' && leader !== null && canStore;
 }
 
 const RAFT: readonly Definition[] = [
@@ -248,6 +257,9 @@ const DISK: readonly Definition[] = [
   gauge('conclave_disk_full', '1 if this node has no disk space for its log, else 0.', ({ status }) =>
     Number(status.diskFull),
   ),
+  gauge('conclave_disk_stalled', '1 if a write has waited five seconds for the disk, else 0.', ({ status }) =>
+    Number(status.diskStalled === true),
+  ),
   gauge(
     'conclave_data_size_bytes',
     'Size of the data folder, without uploaded files.',
@@ -323,9 +335,11 @@ const FILES_AND_BACKUPS: readonly Definition[] = [
   ),
   gauge(
     'conclave_files_complete',
-    '1 while this node has every file that was sent more than a minute ago, apart from lost ones. Else 0.',
-    ({ status: { files } }) =>
-      files.overdue === undefined ? null : Number(files.overdue === 0 && files.isCatchingUp !== true),
+    '1 while this node can serve every file that was sent more than a minute ago, apart from lost ones. Else 0.',
+    ({ status: { files, diskStalled } }) =>
+      files.overdue === undefined
+        ? null
+        : Number(files.overdue === 0 && files.isCatchingUp !== true && diskStalled !== true),
   ),
   gauge(
     'conclave_files_lost',

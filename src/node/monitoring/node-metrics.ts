@@ -1,8 +1,9 @@
+import type { DiskStall } from '../../disk/stall-watch.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import type { MetricsSource } from '../../transport/http/http-server.ts';
 import { METRICS, renderMetrics, type MetricInputs } from './metrics.ts';
 import type { NodeMeters } from './node-meters.ts';
-import { processUsage, type DiskWatch } from './process-and-disk.ts';
+import { countOpenFiles, processUsage, type DiskWatch } from './process-and-disk.ts';
 
 type Counts = Pick<MetricInputs, 'raft' | 'pipe' | 'exceptions' | 'irc' | 'passwordHashes'>;
 
@@ -10,6 +11,7 @@ interface NodeMetricsParts extends Counts {
   readonly status: () => NodeStatus;
   readonly meters: () => NodeMeters;
   readonly disk: Pick<DiskWatch, 'status' | 'folderBytes'>;
+  readonly diskStall: DiskStall;
 }
 
 /** Serves a node's `/metrics`. Between scrapes it only counts requests. */
@@ -22,15 +24,20 @@ export class NodeMetrics implements MetricsSource {
   }
 
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
-    const { status, meters, disk, ...counts } = this.#parts;
-    const [process, folderBytes] = await Promise.all([processUsage(), disk.folderBytes()]);
+    const { status, meters, disk, diskStall, ...counts } = this.#parts;
+
+    // Both need the thread pool, and a disk that hangs may block all of its threads.
+    const [openFiles, folderBytes] = await diskStall
+      .unlessStalled(() => Promise.all([countOpenFiles(), disk.folderBytes()]))
+      .catch(() => [null, null] as const);
+
     const inputs = {
       ...counts,
       status: status(),
       http: this.#http,
       disk: disk.status,
       folderBytes,
-      process,
+      process: processUsage(openFiles),
       meters: meters(),
     };
     return renderMetrics(METRICS, inputs);

@@ -36,6 +36,9 @@ const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
   'wrong-password': 'the rate of wrong passwords is back to normal',
 };
 
+const DISK_HANGS =
+  'the disk hangs: a write has waited for five seconds, so this node counts as down. Check the disk and dmesg; the node resumes automatically';
+
 /** The most HTTP proxies that are warned about. */
 const MAX_PROXIES = 4;
 /** The most senders of refused unencrypted requests that a warning names. */
@@ -75,6 +78,12 @@ export class Alarms {
     const key = subject === 'log' ? 'disk' : subject;
     if (state === 'begun') this.#raise(key, message);
     else this.#clear(key, message);
+  }
+
+  /** Raises or clears the warning about a disk that hangs. */
+  setStallAlarm(state: 'begun' | 'over'): void {
+    if (state === 'begun') this.#raise('disk-stalled', DISK_HANGS);
+    else this.#clear('disk-stalled', 'the disk responds again');
   }
 
   /** Sets the reason why the history file cannot be written. Null clears it. */

@@ -149,17 +149,17 @@ export interface ProcessUsage {
   readonly openFiles: number | null;
 }
 
-export async function processUsage(): Promise<ProcessUsage> {
+export function processUsage(openFiles: number | null): ProcessUsage {
   const { user, system } = process.cpuUsage();
   return {
     cpuSeconds: (user + system) / 1e6,
     startSeconds: performance.timeOrigin / 1_000,
     memory: process.memoryUsage(),
-    openFiles: await openFiles(),
+    openFiles,
   };
 }
 
-async function openFiles(): Promise<number | null> {
+export async function countOpenFiles(): Promise<number | null> {
   try {
     // Subtract the descriptor that `readdir` itself uses.
     return (await readdir('/proc/self/fd')).length - 1;

@@ -1,5 +1,6 @@
 /* Connects `RulesSwitch` to a node: to its replica, its data folder, the other members, and a timer. */
 
+import type { DiskStall } from '../../disk/stall-watch.ts';
 import { z } from 'zod';
 import { nodeId } from '../../base/ordered-log.ts';
 import { isUpgradeHeld } from '../../config/upgrade-hold.ts';
@@ -21,6 +22,7 @@ interface SwitchNode extends Pick<
   'self' | 'config' | 'logger' | 'release' | 'replication' | 'files'
 > {
   readonly folderPath: string;
+  readonly diskStall: DiskStall;
   readonly folder: { readonly folderId: string };
 }
 
@@ -59,10 +61,13 @@ export function startSwitch(node: SwitchNode, httpAddress: () => string): Runnin
   });
   files.peerServer.queryHandlers.set(REPORT_PATH, () => JSON.stringify(Report.parse(rulesSwitch.status)));
 
-  const poll = (): void =>
-    void rulesSwitch
+  const poll = (): void => {
+    // Saving the note blocks, so on a disk that hangs it would freeze the node.
+    if (node.diskStall.isOverdue) return;
+    rulesSwitch
       .poll()
       .catch((error: unknown) => replication.service.exceptions.report(error, 'the switch of the rules'));
+  };
   const timer = setInterval(poll, POLL_EVERY_MS).unref();
 
   return {

@@ -32,6 +32,7 @@ import { DiskError, type Disk, type DiskReader } from '../../disk/disk.ts';
 import { lockFolder } from '../../disk/folder-lock.ts';
 import { GuardedDisk, type FolderState } from '../../disk/guarded-disk.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
+import type { PendingWrites } from '../../disk/pending-writes.ts';
 import { dropCoveredLog, openFolder, type FolderOptions, type OpenedFolder } from '../storage/open-folder.ts';
 import type { LogStoreAlarm, StoredSnapshot } from '../storage/stores.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
@@ -67,6 +68,8 @@ export interface RaftFolder extends OpenedFolder {
   tend(): void;
   /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   isGone(): boolean;
+  /** The writes of the log and of snapshots that wait for the disk. */
+  readonly pendingWrites: PendingWrites;
   /**
    * Stores a recording (the Raft algorithm's last inputs, for replay) in the folder, for a bug report.
    * Returns its path, or null if it could not be written.
@@ -129,7 +132,9 @@ export async function openRaftFolder(
 
     const clusterId = folder.clusterId ?? members?.clusterId ?? null;
     const keepRecording = (json: string): string | null => writeRecording(options.path, json);
-    return { ...folder, clusterId, members, aside, tend, keepRecording, isGone: () => monitor.isGone, close };
+    const isGone = (): boolean => monitor.isGone;
+    const { pendingWrites } = disk;
+    return { ...folder, clusterId, members, aside, tend, keepRecording, isGone, pendingWrites, close };
   } catch (error) {
     await close();
     throw error;

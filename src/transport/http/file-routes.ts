@@ -119,6 +119,7 @@ const STATUS_BY_FAULT: Readonly<Record<UploadFault | FileFolderFault, number>> =
   damaged: 400,
   taken: 409,
   gone: 503,
+  stalled: 503,
   unwritable: 503,
 };
 

@@ -30,6 +30,7 @@ import {
   type FileSource,
   type Upload,
 } from '../../uploads/upload.ts';
+import type { DiskStall } from '../../disk/stall-watch.ts';
 import type { FileInventory, Inventory, InventoryCheck } from '../../uploads/file-inventory.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
@@ -96,6 +97,7 @@ export class PeerFilesServer {
   readonly #clusterId: () => string | null;
   readonly #inventory: FileInventory | undefined;
   readonly #self: NodeId | undefined;
+  readonly #diskStall: DiskStall | undefined;
   readonly #server: Server;
   readonly #slots = new SocketSlots(MAX_CONNECTIONS);
   /** Handlers of one-way messages from peers, by path. They must not throw. */
@@ -105,8 +107,15 @@ export class PeerFilesServer {
   /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
   readonly confidentialHandlers = new Map<string, (body: string) => Promise<string>>();
 
-  constructor(store: FileStore, clusterId: () => string | null, inventory?: FileInventory, self?: NodeId) {
+  constructor(
+    store: FileStore,
+    clusterId: () => string | null,
+    inventory?: FileInventory,
+    self?: NodeId,
+    diskStall?: DiskStall,
+  ) {
     this.#self = self;
+    this.#diskStall = diskStall;
     this.#store = store;
     this.#inventory = inventory;
     this.#clusterId = clusterId;
@@ -143,9 +152,10 @@ export class PeerFilesServer {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
       return respond(response, 204);
     }
-    if (path === INVENTORY_PATH && this.#inventory !== undefined) {
+    const inventory = this.#inventory;
+    if (path === INVENTORY_PATH && inventory !== undefined) {
       const check = request.headers[CHECK_HEADER] === 'checksums' ? 'checksums' : 'sizes';
-      const { held, arriving, unverified, ...rest } = await this.#inventory.list(check);
+      const { held, arriving, unverified, ...rest } = await this.#unlessStalled(() => inventory.list(check));
       const sizes = { held: [...held], arriving: [...arriving], unverified: unverified && [...unverified] };
       return void response.end(JSON.stringify({ ...sizes, ...rest }));
     }
@@ -165,6 +175,15 @@ export class PeerFilesServer {
     // Any other path must be a file's ID.
     const id = FILE_PATH.exec(path)?.[1];
     if (!isFileId(id)) return respond(response, 404);
+    return this.#unlessStalled(() => this.#handleFile(id, request, response));
+  }
+
+  /** Fails as soon as this node's disk hangs, so that the peer can turn to another node. */
+  #unlessStalled<Value>(work: () => Promise<Value>): Promise<Value> {
+    return this.#diskStall?.unlessStalled(work) ?? work();
+  }
+
+  async #handleFile(id: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     switch (request.method) {
       case 'HEAD': {
         const { [CHECKSUM_HEADER]: checksum = null } = request.headers;

@@ -19,6 +19,7 @@ interface Context {
   readonly log: Pick<OrderedLog, 'read'>;
   readonly clock: { nowMs(): number };
   readonly options: { readonly cutOffAfterMs: number };
+  readonly isDiskStalled?: () => boolean;
 }
 
 export class LeaderContact {
@@ -34,9 +35,12 @@ export class LeaderContact {
     this.#context = context;
   }
 
-  /** Whether reads have failed for longer than an election takes. */
+  /**
+   * Whether reads have failed for longer than an election takes. A disk that hangs counts too, because reads
+   * in an idle chat succeed without it.
+   */
   get isLost(): boolean {
-    return this.#unansweredChecks > CHECKS;
+    return this.#unansweredChecks > CHECKS || this.#context.isDiskStalled?.() === true;
   }
 
   /** Whether half of that time is over. A proxy should know early, because it waits for several checks. */

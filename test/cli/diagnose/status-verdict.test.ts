@@ -201,6 +201,24 @@ describe('judgeCluster', () => {
       false,
     ],
     [
+      'one disk hangs',
+      [up('n1', { diskStalled: true }), leader, up('n3')],
+      'leader n2, term 7, cannot lose another node',
+      true,
+    ],
+    [
+      'one disk hangs, and another node is down',
+      [up('n1', { diskStalled: true }), leader, down('n3')],
+      'only 1 of 3 nodes can store messages, need 2: the disk of n1 hangs',
+      false,
+    ],
+    [
+      'two disks hang, so that no leader can be elected',
+      [up('n1', { diskStalled: true }), up('n2', { diskStalled: true }), up('n3', { leader: null })],
+      'only 1 of 3 nodes can store messages, need 2: the disks of n1 and n2 hang',
+      false,
+    ],
+    [
       'one data folder is missing',
       [up('n1', { folderGone: true }), leader, up('n3')],
       'leader n2, term 7, cannot lose another node',

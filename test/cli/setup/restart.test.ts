@@ -388,6 +388,7 @@ describe('the check after a restart', () => {
     [{ incarnation: null }, 'has not caught up'],
     [{ leader: null }, 'knows no leader'],
     [{ diskFull: true }, 'disk is full'],
+    [{ diskStalled: true }, 'disk hangs'],
   ])('warns of a node with %o, and not of the others', async (change, reason) => {
     const cluster = new FakeCluster();
     cluster.changes.set('n2', change);

@@ -91,6 +91,22 @@ export async function upload(
   throw failure;
 }
 
+const MAX_MOVE_MS = 2_000;
+
+/**
+ * Waits for the page to leave a node whose disk hangs, so that a retry reaches another. The wait is limited,
+ * because a proxy may have passed the upload to another node than the page's.
+ */
+function whenMoved(onMove: () => void): void {
+  const finish = (): void => {
+    clearTimeout(timer);
+    stopListening();
+    onMove();
+  };
+  const timer = setTimeout(finish, MAX_MOVE_MS);
+  const stopListening = connectionCount.listen(finish);
+}
+
 /** Uploads with `XMLHttpRequest`, because `fetch` does not report progress. */
 function postFile(
   content: Blob,
@@ -116,6 +132,7 @@ function postFile(
       const { id, code = '', message = '' } = (request.response ?? {}) as UploadResponse;
       if (request.status === 200 && id !== undefined) resolve(id);
       else if (code === 'broken-off') reject(new BrokenUpload());
+      else if (code === 'stalled') whenMoved(() => reject(new BrokenUpload()));
       // The chat's refusal stands between "Nothing was uploaded: " and a full stop.
       else if (code === 'limit-reached')
         fail(refusalSentence(message.slice(message.indexOf(': ') + 2, -1)), true);

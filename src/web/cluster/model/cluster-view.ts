@@ -257,6 +257,7 @@ export interface DiagramNode {
    * running.
    */
   readonly timer: number | null;
+  readonly isDiskStalled?: true;
 }
 
 /** How far a node's election timer has run, from 0 to 1. Null for a leader, or if it is unknown. */
@@ -272,12 +273,17 @@ export function liveScene(view: ClusterView, nowMs: number): readonly DiagramNod
     const presence = presenceOf(view, node, nowMs);
     const isRunning = presence === 'up' || presence === 'cut-off';
     const timer = isRunning ? elapsedShareOfTimer(node) : null;
-    return { id, presence, role: sample?.role ?? 'starting', term: sample?.term ?? 0, timer };
+    const disk = sample?.diskStalled === true && { isDiskStalled: true as const };
+    return { id, presence, role: sample?.role ?? 'starting', term: sample?.term ?? 0, timer, ...disk };
   });
 }
 
 /** Returns a node's label: its role if it is up, otherwise its presence. */
-export function stateLabel({ presence, role }: Pick<DiagramNode, 'presence' | 'role'>): string {
+export function stateLabel({
+  presence,
+  role,
+  isDiskStalled,
+}: Pick<DiagramNode, 'presence' | 'role' | 'isDiskStalled'>): string {
   switch (presence) {
     case 'down':
       return 'down';
@@ -292,7 +298,7 @@ export function stateLabel({ presence, role }: Pick<DiagramNode, 'presence' | 'r
     case 'cut-off':
       return 'cut off';
     case 'up':
-      return role;
+      return isDiskStalled === true ? 'disk hangs' : role;
     default:
       return presence satisfies never;
   }

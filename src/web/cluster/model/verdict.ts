@@ -11,6 +11,7 @@ import {
   findLeader,
   followersOf,
   quorumOf,
+  stalledMajorityText,
 } from '../../../status/verdict.ts';
 import { presenceOf, formatDuration, type ClusterView, type NodeView } from './cluster-view.ts';
 
@@ -53,6 +54,9 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
   const leader = findLeader(samples);
   const spareVotes = countSpareVotes(followersOf(leader, samples).length, voters.length);
   if (leader !== null && spareVotes >= 0) return ledVerdict(leader, spareVotes, fileCopiesOf(view, nowMs));
+
+  const stalled = stalledMajorityText(samples, voters.length);
+  if (stalled !== null) return leaderless('no-quorum', stalled);
 
   // No leader has a majority. Either too few nodes are up, or they have yet to elect one.
   const outageMs = lastLeaderAtMs === null ? null : nowMs - lastLeaderAtMs;
@@ -101,7 +105,7 @@ export const withoutDuration = ({ text }: Verdict): string =>
 const fileCopiesOf = (view: ClusterView, nowMs: number): Copies =>
   assessCopies(
     view.nodes.flatMap((node) =>
-      node.sample === null || presenceOf(view, node, nowMs) !== 'up'
+      node.sample === null || node.sample.diskStalled === true || presenceOf(view, node, nowMs) !== 'up'
         ? []
         : [{ node: node.id, appliedIndex: node.sample.appliedIndex, files: node.sample.files }],
     ),

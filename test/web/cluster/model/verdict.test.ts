@@ -33,6 +33,14 @@ it('summarizeHealth reports the leader and fault tolerance, an election, or a lo
   expect(headline([])).toBe('connecting to the nodes');
 });
 
+it('a node whose disk hangs counts as down', () => {
+  const hung = sampleWith({ node: 'n1', diskStalled: true });
+  expect(headline([hung, n2, n3])).toBe("leader n2, term 5, can't lose another node");
+  expect(headline([hung, n2, n3, down('n3')])).toBe(
+    'only 1 of 3 nodes can store messages, need 2: the disk of n1 hangs',
+  );
+});
+
 it('a node that still lacks files does not count towards fault tolerance', () => {
   const complete = { count: 5_000, bytes: 2e9, missing: 0, overdue: 0, lost: 0, recent: 0 };
   const incomplete = { ...complete, missing: 1_203, overdue: 1_203 };

@@ -1,0 +1,103 @@
+/*
+ * Notices a disk that hangs. Such a disk reports no error, and its node still answers heartbeats and requests
+ * from memory. The log's own writes show the hang, and a probe takes their place while the chat is idle.
+ */
+
+import type { DiskProbe } from './disk-probe.ts';
+import type { PendingWrites } from './pending-writes.ts';
+
+const TICK_MS = 500;
+/** The disk is probed after this long without a write. */
+const PROBE_TICKS = 1_000 / TICK_MS;
+/** With the pause before a probe, a node is no longer ready less than five seconds after its disk hangs. */
+const OVERDUE_TICKS = 3_500 / TICK_MS;
+const STALLED_TICKS = 5_000 / TICK_MS;
+
+/** What the parts of a node need to know about a disk that hangs. */
+export type DiskStall = Pick<StallWatch, 'isOverdue' | 'isStalled' | 'unlessStalled'>;
+
+export class DiskStalledError extends Error {
+  override readonly name = 'DiskStalledError';
+  readonly code = 'stalled';
+
+  constructor() {
+    super("this node's disk hangs");
+  }
+}
+
+export class StallWatch {
+  readonly #writes: PendingWrites;
+  readonly #probe: Pick<DiskProbe, 'write' | 'close'>;
+  /** Rejects the pending calls of `unlessStalled`. */
+  readonly #waiting = new Set<(error: Error) => void>();
+  #timer: NodeJS.Timeout | undefined;
+  #isStalled = false;
+
+  constructor(writes: PendingWrites, probe: Pick<DiskProbe, 'write' | 'close'>) {
+    this.#writes = writes;
+    this.#probe = probe;
+  }
+
+  /** Whether the disk is stalled, or about to be. A proxy should know early, because it checks repeatedly. */
+  get isOverdue(): boolean {
+    return this.#isStalled || this.#writes.waitTicks >= OVERDUE_TICKS;
+  }
+
+  /** True from when a write has waited five seconds, until another one finishes in time. */
+  get isStalled(): boolean {
+    return this.#isStalled;
+  }
+
+  /**
+   * Runs work that needs the disk, unless that is stalled. Work that has begun goes on when the disk returns.
+   * @throws {DiskStalledError} as soon as the disk is stalled.
+   */
+  unlessStalled<Value>(work: () => Promise<Value>): Promise<Value> {
+    if (this.#isStalled) return Promise.reject(new DiskStalledError());
+
+    return new Promise((resolve, reject) => {
+      void work()
+        .then(resolve, reject)
+        .finally(() => this.#waiting.delete(reject));
+      this.#waiting.add(reject);
+    });
+  }
+
+  /** Wraps a blocking read of the disk, so that it repeats its last result while the disk is overdue. */
+  lastKnown<Value>(read: () => Value): () => Value {
+    let value = read();
+    return () => (this.isOverdue ? value : (value = read()));
+  }
+
+  /** Starts watching. `onChange` is called when a stall has begun, and when it is over. */
+  begin(onChange: (state: 'begun' | 'over') => void): void {
+    const tick = (): void => {
+      const wasStalled = this.#isStalled;
+      this.#tick();
+      if (this.#isStalled !== wasStalled) onChange(wasStalled ? 'over' : 'begun');
+    };
+    this.#timer = setInterval(tick, TICK_MS).unref();
+  }
+
+  close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#probe.close();
+    return Promise.resolve();
+  }
+
+  #tick(): void {
+    const writes = this.#writes;
+    writes.tick();
+
+    // The end of the hung write proves little, because the next may take as long.
+    const hasRecovered = Math.max(writes.lastWriteTicks, writes.waitTicks) < OVERDUE_TICKS;
+    this.#isStalled = this.#isStalled ? !hasRecovered : writes.waitTicks >= STALLED_TICKS;
+
+    if (this.#isStalled) {
+      for (const reject of this.#waiting) reject(new DiskStalledError());
+      this.#waiting.clear();
+    }
+
+    if (writes.idleTicks >= PROBE_TICKS) void this.#probe.write().then(writes.begin());
+  }
+}
