@@ -1,4 +1,4 @@
-/* The links of a team's first day on the page: the one from `conclave init`, and those for imported people. */
+/* The links of a team's first day, on the page: that from `conclave init`, and an imported person's. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

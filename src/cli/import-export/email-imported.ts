@@ -128,7 +128,9 @@ async function sendAll(due: readonly ImportedPerson[], options: EmailOptions): P
   if (stopped !== undefined) printError(`conclave: stopped: ${visibleText(stopped)}`);
   const rest = options.again === true ? 'repeat the command with their names' : 'repeat the command';
   if (unsentCount > 0)
-    printError(`conclave: ${counted(unsentCount, 'email')} did not leave. To send the rest, ${rest}.`);
+    printError(
+      `conclave: ${counted(unsentCount, 'email was', 'emails were')} not sent, or not confirmed. To send the rest, ${rest}.`,
+    );
   return EXIT.failed;
 }
 

@@ -46,7 +46,7 @@ describe('a leader that is too old', () => {
 
   it('is the only finding of doctor', async () => {
     expect(await doctorCommand({ ask })).toBe(1);
-    expect(printed.trim().split('\n')).toEqual([expect.stringContaining(`n1: ${TOO_OLD}`)]);
+    expect(printed.trim().split('\n')).toEqual(['Broken:', expect.stringContaining(`n1: ${TOO_OLD}`)]);
   });
 
   it('is not asked to remove a node', async () => {

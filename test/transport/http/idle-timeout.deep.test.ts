@@ -108,7 +108,6 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /webhooks': { room: 'den', name: 'cron' },
   'POST /people/:name/address': { mail: '' },
   'POST /login': { issuer: 'off' },
-  'POST /password-links': { names: ['zoe'] },
   'POST /login/only': { only: 'everyone' },
   'POST /login/secret': { secret: 'hush' },
   'POST /login/signature': { check: 'on' },
@@ -137,6 +136,8 @@ describe('HTTP idle timeout', () => {
       if (method === 'GET' || method === 'HEAD' || url === '/files' || /\/(unsay|purge)$/.test(url)) continue;
       // Dry runs, and counting and deleting messages by date, report progress too.
       if (url.endsWith('/dry-run') || url.startsWith('/messages/')) continue;
+      // So does emailing password links.
+      if (url === '/password-links') continue;
       // Imports are refused at once by the stub.
       if (url.startsWith('/import')) continue;
       // Restarts, links to the replay and the confirmation of a backup involve no other node.
