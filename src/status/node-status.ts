@@ -95,8 +95,6 @@ export interface NodeStatus {
   readonly caches: { readonly usedBytes: number; readonly limitBytes: number };
   /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
-  /** The disk hangs, so the node counts as down. */
-  readonly diskStalled?: boolean;
   /**
    * The disk hangs: a write has waited five seconds. The node then counts as down, and serves no clients.
    * Release 1.2.0 lacks this field.
