@@ -118,7 +118,8 @@ export class Pebble {
   /** Ends the processes. `start` may follow. */
   async stop(): Promise<void> {
     const running = this.#children.splice(0).filter((child) => !hasEnded(child));
-    await Promise.all(running.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
+    for (const child of running) child.kill('SIGKILL');
+    await Promise.all(running.map((child) => once(child, 'exit')));
   }
 
   async remove(): Promise<void> {
