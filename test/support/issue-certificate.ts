@@ -1,6 +1,7 @@
 /* Makes certificates with any name and dates, which neither Node nor Debian's openssl can (RFC 5280 §4.1). */
 
 import { X509Certificate, generateKeyPairSync, sign } from 'node:crypto';
+import { isIPv4 } from 'node:net';
 
 /** A DER value: its tag, its length, and its parts. */
 function der(tag: number, ...parts: readonly (Buffer | string)[]): Buffer {
@@ -19,7 +20,8 @@ const commonName = (name: string): Buffer =>
 const extension = (id: string, value: Buffer): Buffer => sequence(objectId(id), der(0x04, sequence(value)));
 
 const ECDSA_WITH_SHA256 = sequence(objectId('2a8648ce3d040302'));
-const alternativeName = (name: string): Buffer => extension('551d11', der(0x82, name));
+const alternativeName = (name: string): Buffer =>
+  extension('551d11', isIPv4(name) ? der(0x87, Buffer.from(name.split('.').map(Number))) : der(0x82, name));
 /** The "CA Issuers" URL, which marks a public authority. */
 const ISSUER_URL = extension(
   '2b06010505070101',
@@ -27,6 +29,7 @@ const ISSUER_URL = extension(
 );
 
 interface CertificateOptions {
+  /** A host name, or an IPv4 address. */
   readonly name: string;
   readonly startsAtMs: number;
   readonly endsAtMs: number;
