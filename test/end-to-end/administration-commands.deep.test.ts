@@ -104,11 +104,11 @@ it('conclave sso require needs a provider, and then doctor notes the unlinked ac
   expect((await run('doctor')).stdout).not.toContain('Single sign-on is required');
 });
 
-it('conclave init prints the command that makes an administrator', async () => {
+it('conclave init prints the link that makes an administrator', async () => {
   const folder = join(cluster.folder, 'new');
   mkdirSync(folder);
   expect(await conclave('init 127.0.0.1', folder)).toMatch(
-    /an administrator:\n\n.* users grant-admin NAME\n/,
+    /administrator's account.*:\n\n.*#invitation=\w{32}\n/,
   );
 });
 

@@ -47,7 +47,7 @@ function clusterOf(machines: readonly Machine[]) {
       }),
   );
 
-  /** Lets a second pass, in which each keepalived asks its node. Returns the machines that may hold the address. */
+  /** Lets a second pass, in which each keepalived asks. Returns the machines that may hold the address. */
   const check = async (): Promise<Machine[]> => {
     world.nowMs += 1_000;
     const mayHold = await Promise.all(

@@ -1,7 +1,7 @@
 /*
- * `conclave https` gives a running cluster what `init --start --name` gives a new one. It checks the machines,
- * edits their configurations, restarts one node at a time, and continues in `start-https.ts`. Without
- * `--name`, it only changes the certificate, which needs no ssh.
+ * `conclave https` gives a running cluster what `init --start --name` gives a new one. It checks the
+ * machines, edits their configurations, restarts one node at a time, and continues in `start-https.ts`.
+ * Without `--name`, it only changes the certificate, which needs no ssh.
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';

@@ -119,7 +119,7 @@ export async function untilCertified(cluster: ClusterOptions): Promise<string> {
     : `${validity}. To replace it: npx --no conclave https --cert FILE --key FILE`;
 }
 
-/** Connects as a user would, but by address, because many routers do not forward their own network's traffic. */
+/** Connects as a user would, but by address, because many routers forward only traffic from outside. */
 async function untilServed({ name }: Site, host: string, cluster: ClusterOptions): Promise<void> {
   await untilNodes(cluster, SETTLE_TIMEOUT_MS, async (nodes) => {
     // Only the fingerprint is compared, because this machine need not trust the authority.

@@ -1,4 +1,4 @@
-/* The checks of ssh, DNS, ports and interfaces that precede the first change of `init --start` and `https`. */
+/* Checks ssh, DNS, ports and interfaces, before `init --start` or `https` changes anything. */
 
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';

@@ -20,8 +20,8 @@ const siteOf = ({ http, https }: NodeConfig): string =>
 export const firstSite = (nodes: readonly NodeConfig[]): string => nodes.slice(0, 1).map(siteOf).join('');
 
 /**
- * The code follows from the secret, so that a resumed command prints the same link. Other users of the machine
- * can read its hash, so it is too long to be guessed from that.
+ * The code follows from the secret, so that a resumed command prints the same link. Other users of the
+ * machine can read its hash, so it is too long to be guessed from that.
  */
 export const firstInvitationCode = (secret: string): string =>
   derive(secret, 'first invitation').subarray(0, 16).toString('hex');

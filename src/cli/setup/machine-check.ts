@@ -9,6 +9,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { lookup } from 'node:dns/promises';
 import { connect, isIP } from 'node:net';
 import { z } from 'zod';
+import type { Address } from '../../config/address.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { ownVersion } from '../../config/folders.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
@@ -51,17 +52,18 @@ export async function checkMachineCommand(json: string): Promise<number> {
 
 /** Returns one sentence with its fix for each need that is not met. */
 export async function problemsOfThisMachine({ listens, reaches, site }: MachineNeeds): Promise<string[]> {
-  const found = await Promise.all([
-    busyPorts(listens, site),
-    ...reaches.map(async ({ host, port }) =>
-      (await responds(host, port))
-        ? []
-        : `port ${port} of ${host} does not respond. Open it in the firewall, for the cluster's machines.`,
-    ),
-    site === undefined ? [] : missingRights(),
-    site?.address === undefined ? [] : floatingAddressProblems(site.address, reaches),
-  ]);
-  return found.flat();
+  const problems = [
+    ...(await busyPorts(listens, site)),
+    ...(await Promise.all(reaches.map(ifSilent))).flat(),
+  ];
+  if (site !== undefined) problems.push(...outdatedUnits());
+  if (site?.address !== undefined) problems.push(...(await floatingAddressProblems(site.address, reaches)));
+  return problems;
+}
+
+async function ifSilent({ host, port }: Address): Promise<readonly string[]> {
+  if (await responds(host, port)) return [];
+  return [`port ${port} of ${host} does not respond. Open it in the firewall, for the cluster's machines.`];
 }
 
 /** Whether a machine accepts or refuses a connection. A firewall that drops it looks like no machine. */
@@ -109,7 +111,7 @@ async function portsOfRunningNode(): Promise<ReadonlySet<number>> {
 }
 
 /** The units of an installation with npm are copies, which an upgrade does not replace. */
-function missingRights(): readonly string[] {
+function outdatedUnits(): readonly string[] {
   const unitText = (unit: string): string =>
     spawnSync('systemctl', ['cat', `${unit}.service`], { encoding: 'utf8' }).stdout ?? '';
 

@@ -132,12 +132,10 @@ function remoteNotice(nodes: readonly ReachableNode[]): string | undefined {
 
 /** Nodes that share an address are listed once, under its host name, because any of them may answer there. */
 function tlsNotice(nodes: readonly ReachableNode[]): string {
-  const byAddress = Map.groupBy(nodes, ({ clientTls = '' }) => clientTls);
-  byAddress.delete('');
+  const idByAddress = new Map<string, string>();
+  for (const { id, clientTls = '' } of nodes)
+    idByAddress.set(clientTls, idByAddress.has(clientTls) ? clientTls.replace(/:\d+$/, '') : id);
+  idByAddress.delete('');
 
-  const entries = [...byAddress].map(([client, [first, ...others]]) => ({
-    id: first !== undefined && others.length === 0 ? first.id : client.replace(/:\d+$/, ''),
-    client,
-  }));
-  return nodesNotice(entries);
+  return nodesNotice([...idByAddress].map(([client, id]) => ({ id, client })));
 }

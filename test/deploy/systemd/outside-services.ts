@@ -1,8 +1,10 @@
 /* What a cluster needs from outside: DNS, a certificate authority, and a mail server. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { DAY_MS } from '../../../src/base/units.ts';
+import { issueCertificate } from '../../support/issue-certificate.ts';
 import { Pebble } from '../../support/pebble.ts';
 import { Child, type Lab, type Machine } from './machines.ts';
 
@@ -37,8 +39,10 @@ export class OutsideServices {
   /** @param address where the chat's name leads. */
   static async start(lab: Lab, shared: string, address: string): Promise<OutsideServices> {
     const prefix = ['ip', 'netns', 'exec', lab.machines.find((it) => it.address === HOST)!.name];
-    const acme = await selfSigned(shared, 'acme', `IP:${HOST}`);
-    const mail = await selfSigned(shared, 'mail', 'DNS:mail.example.com');
+    const acme = selfSigned(shared, 'acme', HOST);
+    const mail = selfSigned(shared, 'mail', 'mail.example.com');
+    // The nodes' user reads the mail server's certificate.
+    chmodSync(shared, 0o755);
 
     const https = { host: HOST, ...acme };
     const pebble = await Pebble.prepare({
@@ -51,8 +55,8 @@ export class OutsideServices {
     await pebble.start();
     writeFileSync(join(shared, 'chat-authority.pem'), await pebble.root());
 
-    const arguments_ = [...prefix.slice(1), process.execPath, MAIL_SERVER, mail.certFile, mail.keyFile];
-    const mailServer = new Child('ip', arguments_, process.env);
+    const mailCommand = [...prefix.slice(1), process.execPath, MAIL_SERVER, mail.certFile, mail.keyFile];
+    const mailServer = new Child('ip', mailCommand, process.env);
     await mailServer.untilPrinted('listening');
 
     // Each authority is trusted in the way that its guide describes.
@@ -68,11 +72,16 @@ export class OutsideServices {
   }
 }
 
-async function selfSigned(folder: string, name: string, alternativeName: string) {
-  const script = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name} \\
-    -addext subjectAltName=${alternativeName} -keyout ${name}.key -out ${name}.pem; chmod a+rx .`;
-  await new Child('sh', ['-ec', script], process.env, folder).succeed();
-  return { certFile: join(folder, `${name}.pem`), keyFile: join(folder, `${name}.key`) };
+function selfSigned(folder: string, file: string, name: string) {
+  const { cert, key } = issueCertificate({
+    name,
+    startsAtMs: Date.now() - DAY_MS,
+    endsAtMs: Date.now() + DAY_MS,
+  });
+  const files = { certFile: join(folder, `${file}.pem`), keyFile: join(folder, `${file}.key`) };
+  writeFileSync(files.certFile, cert);
+  writeFileSync(files.keyFile, key);
+  return files;
 }
 
 /** A command that runs one of this folder's clients with the package's own Node.js and library. */

@@ -72,9 +72,9 @@ async function whileChatting(name: string, action: () => Promise<unknown>): Prom
 }
 
 /** Writes the files of the guide's `--cert` and `--key`, and lets clients trust only that certificate. */
-async function provideCertificate(days: number): Promise<void> {
+function provideCertificate(days: number): void {
   const dates = { startsAtMs: Date.now() - DAY_MS, endsAtMs: Date.now() + days * DAY_MS };
-  const { cert, key } = await issueCertificate({ name: CHAT_NAME, ...dates });
+  const { cert, key } = issueCertificate({ name: CHAT_NAME, ...dates });
   writeFileSync(join(shared, 'fullchain.pem'), cert);
   writeFileSync(join(shared, 'privkey.pem'), key);
   writeFileSync(join(shared, 'chat-authority.pem'), cert);
@@ -246,14 +246,14 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
     useMachines(4);
 
     it('init gives every machine the certificate that only the first has', async () => {
-      await provideCertificate(30);
+      provideCertificate(30);
       await type(commandsOf(SECTIONS.privateNetwork).slice(0, 1));
       expect(await pageStatus()).toBe(PAGE_OK);
     });
 
     it('one command replaces it by one that expires sooner, also on a node that is down', async () => {
       await m3.run('systemctl stop conclave@n3');
-      await provideCertificate(20);
+      provideCertificate(20);
       await until('the others have a leader', async () => (await m1.attempt('conclave status')).code === 0);
       expect(await type(commandsOf(SECTIONS.privateNetwork).slice(1))).toContain('n3 is down');
 
