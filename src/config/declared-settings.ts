@@ -2,7 +2,7 @@
  * Lists the settings of the configuration file with the scopes that they declare. Code that treats a scope
  * specially reads this list, and so needs no change for a new setting.
  *
- * The keys in `nodes` and `tls` are not listed. Whether their edit can apply at once depends on the edit, and
+ * The keys in `nodes`, `tls` and `site` are not listed. Whether their edit applies at once depends on it, and
  * `node/settings/settings-file.ts` decides that.
  */
 

@@ -25,7 +25,7 @@ const KEYS_OF_0_3_0 = JSON.parse(
   readFileSync(fromRoot('test/config/keys-of-0.3.0.json'), 'utf8'),
 ) as Readonly<Record<string, readonly string[]>>;
 
-const WITHOUT_DEFAULT = ['$schema', 'nodes', 'signUp', 'firstInvitationHash'];
+const WITHOUT_DEFAULT = ['$schema', 'nodes', 'signUp', 'firstInvitationHash', 'site'];
 
 describe('cluster.schema.json', () => {
   it('describes every key, has no defaults for keys newer than 0.3.0, and rejects unknown keys', () => {

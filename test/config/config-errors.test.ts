@@ -79,7 +79,7 @@ describe('configuration errors', () => {
     [
       'an unknown key that resembles no valid one',
       { ...validConfigJson(), quorum: 2 },
-      'quorum in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, signUp, firstInvitationHash, timings, limits, strangers, log, storage, secretFile, tls.',
+      'quorum in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, signUp, firstInvitationHash, timings, limits, strangers, log, storage, secretFile, tls, site.',
     ],
     [
       'a public address with a path',
@@ -188,12 +188,12 @@ describe('configuration errors', () => {
     [
       'a key with terminal escape codes',
       { ...validConfigJson(), '\u001b[2J\u001b]0;title\u0007': 1 },
-      String.raw`\u{1b}[2J\u{1b}]0;title\u{7} in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, signUp, firstInvitationHash, timings, limits, strangers, log, storage, secretFile, tls.`,
+      String.raw`\u{1b}[2J\u{1b}]0;title\u{7} in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, signUp, firstInvitationHash, timings, limits, strangers, log, storage, secretFile, tls, site.`,
     ],
     [
       'a very long key',
       { ...validConfigJson(), ['q'.repeat(100_000)]: 1 },
-      `${'q'.repeat(64)}… in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, signUp, firstInvitationHash, timings, limits, strangers, log, storage, secretFile, tls.`,
+      `${'q'.repeat(64)}… in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, signUp, firstInvitationHash, timings, limits, strangers, log, storage, secretFile, tls, site.`,
     ],
     [
       'a value with terminal escape codes',

@@ -44,10 +44,10 @@ describe('the declaration of a setting', () => {
     );
   });
 
-  it('exists for every key of the file, except for nodes and tls', () => {
+  it('exists for every key of the file, except for nodes, tls and site', () => {
     const declaredKeys = ALL_SETTINGS.map(({ group, key }) => group ?? key);
     const otherKeys = Object.keys(ClusterFileSchema.shape).filter((key) => !declaredKeys.includes(key));
-    expect(otherKeys).toEqual(['$schema', 'nodes', 'tls']);
+    expect(otherKeys).toEqual(['$schema', 'nodes', 'tls', 'site']);
   });
 
   it.each(ALL_SETTINGS)('of $name tells operators if it needs a restart or a new cluster', (setting) => {
