@@ -12,9 +12,14 @@ const PROBE_TICKS = 1_000 / TICK_MS;
 /** With the pause before a probe, a node is no longer ready less than five seconds after its disk hangs. */
 const OVERDUE_TICKS = 3_500 / TICK_MS;
 const STALLED_TICKS = 5_000 / TICK_MS;
+/** When all disks slow down at once, each has waited this long before any asks its peers. */
+const PROMPT_TICKS = 1_500 / TICK_MS;
+const ASK_PEERS_TICKS = OVERDUE_TICKS - 1;
+/** After this long, a node serves nobody even if no peer is better off, so that an outside check fails. */
+const GIVE_UP_TICKS = 20_000 / TICK_MS;
 
 /** What the parts of a node need to know about a disk that hangs. */
-export type DiskStall = Pick<StallWatch, 'isOverdue' | 'isStalled' | 'unlessStalled'>;
+export type DiskStall = Pick<StallWatch, 'isOverdue' | 'isStalled' | 'shouldStepBack' | 'unlessStalled'>;
 
 export class DiskStalledError extends Error {
   override readonly name = 'DiskStalledError';
@@ -26,19 +31,23 @@ export class DiskStalledError extends Error {
 }
 
 export class StallWatch {
+  /** Resolves soon with whether any peer's disk `isPrompt`. */
+  askPeers: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #writes: PendingWrites;
   readonly #probe: Pick<DiskProbe, 'write' | 'close'>;
   /** Rejects the pending calls of `unlessStalled`. */
   readonly #waiting = new Set<(error: Error) => void>();
   #timer: NodeJS.Timeout | undefined;
   #isStalled = false;
+  #hasPromptPeer = false;
+  #isAsking = false;
 
   constructor(writes: PendingWrites, probe: Pick<DiskProbe, 'write' | 'close'>) {
     this.#writes = writes;
     this.#probe = probe;
   }
 
-  /** Whether the disk is stalled, or about to be. A proxy should know early, because it checks repeatedly. */
+  /** Whether the disk is stalled, or about to be. */
   get isOverdue(): boolean {
     return this.#isStalled || this.#writes.waitTicks >= OVERDUE_TICKS;
   }
@@ -46,6 +55,18 @@ export class StallWatch {
   /** True from when a write has waited five seconds, until another one finishes in time. */
   get isStalled(): boolean {
     return this.#isStalled;
+  }
+
+  get isPrompt(): boolean {
+    return Math.max(this.#writes.lastWriteTicks, this.#writes.waitTicks) < PROMPT_TICKS;
+  }
+
+  /**
+   * Whether users should go to another node. A slow node is better than none, so that needs a peer with a
+   * prompt disk. It does not wait for the stall, because a proxy checks repeatedly.
+   */
+  get shouldStepBack(): boolean {
+    return (this.isOverdue && this.#hasPromptPeer) || this.#writes.waitTicks >= GIVE_UP_TICKS;
   }
 
   /**
@@ -98,6 +119,17 @@ export class StallWatch {
       this.#waiting.clear();
     }
 
+    if (this.#isStalled || writes.waitTicks >= ASK_PEERS_TICKS) void this.#compareWithPeers();
+    else this.#hasPromptPeer = false;
+
     if (writes.idleTicks >= PROBE_TICKS) void this.#probe.write().then(writes.begin());
+  }
+
+  async #compareWithPeers(): Promise<void> {
+    if (this.#isAsking) return;
+
+    this.#isAsking = true;
+    this.#hasPromptPeer = await this.askPeers();
+    this.#isAsking = false;
   }
 }

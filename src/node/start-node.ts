@@ -45,6 +45,7 @@ import {
   type RaftFolder,
   type RaftFolderOptions,
 } from '../raft/runtime/raft-folder.ts';
+import { compareDisks } from './peer-disks.ts';
 import { sharePasswordHashing } from './peer-hashing.ts';
 import { OWN_CLOCKS, fileClockOf } from './clocks.ts';
 import { ClusterMachines } from './cluster-machines.ts';
@@ -347,8 +348,9 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
   resources.push(replication);
   if (keys === null) resources.push(watchTrial(config, replication, halt));
 
-  // Nodes also share password hashing and requests for password resets.
+  // Nodes also share password hashing, the state of their disks, and requests for password resets.
   sharePasswordHashing(self, replication, files);
+  compareDisks(startup.diskStall, others, files);
   files.peerServer.messageHandlers.set(RESETS_PATH, (body) =>
     replication.ssoAndMail.accountMail.resets.receive(body),
   );

@@ -66,6 +66,40 @@ describe('StallWatch', () => {
     expect(changes).toEqual(expected);
   });
 
+  it.each([4_000, 6_000])('keeps its users while every disk takes %d ms for a write', async (writeMs) => {
+    const property = fc.asyncProperty(fc.nat(1_500), fc.nat(1_500), async (apartMs, healthyMs) => {
+      const own = watchDisk();
+      await pass(apartMs);
+      const peer = watchDisk();
+      own.watch.askPeers = () => Promise.resolve(peer.watch.isPrompt);
+      await pass(healthyMs);
+
+      own.disk.writeMs = peer.disk.writeMs = writeMs;
+      for (let tick = 0; tick < 60; tick++) {
+        await pass(500);
+        expect(own.watch.shouldStepBack).toBe(false);
+      }
+      await Promise.all([own.watch.close(), peer.watch.close()]);
+    });
+    await fc.assert(property, { numRuns: 20 });
+  });
+
+  it.each([
+    ['a peer has a prompt disk', true, 4_500],
+    ['no peer has one, but the write never ends', false, 21_500],
+  ])('sends its users away if %s', async (_when, hasPromptPeer, afterMs) => {
+    const { disk, watch } = watchDisk();
+    watch.askPeers = () => Promise.resolve(hasPromptPeer);
+    await pass(1_000);
+    disk.writeMs = HUNG_MS;
+    await pass(afterMs);
+    expect(watch.shouldStepBack).toBe(true);
+
+    disk.writeMs = 1;
+    await pass(HUNG_MS);
+    expect(watch.shouldStepBack).toBe(false);
+  });
+
   it('does not probe while the log is written', async () => {
     const { disk, writes } = watchDisk();
     for (let write = 0; write < 20; write += 1) {

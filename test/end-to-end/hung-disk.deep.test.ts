@@ -98,7 +98,7 @@ describe('a node whose disk hangs', () => {
     const cluster = await launch(1);
     const release = cluster.disks.hang('n1');
     await untilSummary(cluster, /^down: .*the disk of n1 hangs/);
-    expect((await request(cluster, 'n1', '/readyz?election=ok')).status).toBe(503);
+    await until('its check fails', async () => (await request(cluster, 'n1', '/readyz')).status === 503);
 
     release();
     await untilSummary(cluster, /^ok: /);

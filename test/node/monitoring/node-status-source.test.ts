@@ -70,7 +70,7 @@ function source(
     clock: { nowMs: () => 0, errors: [], settled: { nowMs: () => 0, warnings: [] }, knownCount: 3 },
     unreached: { list: [] },
     folder: { aside: () => ({ files: 0, bytes: 0 }), isGone: () => false },
-    diskStall: { isOverdue: false, isStalled: false },
+    diskStall: { shouldStepBack: false, isStalled: false },
     keys: () => null,
     health: () => HEALTH,
     tickMs: 10,
