@@ -13,8 +13,10 @@ import { MAX_BACKUP_AGE_MS } from '../../status/nightly-backup.ts';
 import type { NodeStatus, StatusSource } from '../../status/node-status.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 
+/** All disks fill alike, so the alarm must come before uploads stop at the reserve. */
+const LOW_FREE_BYTES = 2 * LOG_RESERVE_BYTES;
 /** Free space moves up and down with each snapshot, so an alarm needs this margin to end. */
-const ENOUGH_FREE_BYTES = 1.25 * LOG_RESERVE_BYTES;
+const ENOUGH_FREE_BYTES = 1.25 * LOW_FREE_BYTES;
 const MAX_CAUSE_LENGTH = 400;
 /** Without `npx`, because only the command line can adapt that to how Conclave was installed. */
 const DOCTOR = 'conclave doctor';
@@ -50,10 +52,11 @@ function checkDisk({ disk, diskFull, diskStalled }: NodeStatus): Check {
 
   // Some file systems report no size.
   if (disk === null || disk.freeBytes >= ENOUGH_FREE_BYTES) return 'well';
-  if (disk.freeBytes >= LOG_RESERVE_BYTES) return 'unknown';
+  if (disk.freeBytes >= LOW_FREE_BYTES) return 'unknown';
 
   const freeMB = Math.floor(disk.freeBytes / MIB);
-  return { detail: `It has only ${freeMB} MB free, so the node refuses pictures and files. ${nextStep}` };
+  const limit = `Below ${LOG_RESERVE_BYTES / MIB} MB, the node refuses pictures and files.`;
+  return { detail: `It has only ${freeMB} MB free. ${limit} ${nextStep}` };
 }
 
 function checkBackup({ node, nightlyBackup, time, isDateSettled, wrongClocks }: NodeStatus): Check {

@@ -17,9 +17,9 @@ const oldBackup = backup({ at: '2027-01-06T11:00:00.000Z' });
 const fault = (words: string) => ({ detail: expect.stringContaining(words) });
 
 it.each<[string, object, object]>([
-  ['enough space and a saved backup', { ...free(640), ...backup({}) }, {}],
-  ['less space than the reserve', free(511), { disk: fault('only 511 MB free') }],
-  ['barely more space than the reserve', free(512), { disk: 'unknown' }],
+  ['enough space and a saved backup', { ...free(1_280), ...backup({}) }, {}],
+  ['less space than twice the reserve', free(1_023), { disk: fault('only 1023 MB free') }],
+  ['barely more space than that', free(1_024), { disk: 'unknown' }],
   ['a failed write', { diskFull: true, ready: false }, { disk: fault('stores no messages') }],
   ['a hung disk', { diskStalled: true }, { down: fault('disk hangs'), disk: 'unknown' }],
   ['a node that is not ready', { ready: false }, { down: fault('not ready: recovering.') }],
