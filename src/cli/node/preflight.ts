@@ -8,6 +8,7 @@
  */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { lookup } from 'node:dns/promises';
 import { createServer } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { randomInt } from 'node:crypto';
@@ -208,7 +209,12 @@ export const canListenOn = (host: string): Promise<boolean> =>
 /** The first of these nodes whose peer address belongs to this machine. */
 export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<NodeConfig | undefined> {
   const areLocal = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
-  return nodes.find((_node, index) => areLocal[index]);
+  const candidates = nodes.filter((_node, index) => areLocal[index]);
+  if (candidates.length < 2) return candidates[0];
+
+  // With `ip_nonlocal_bind`, which is common beside keepalived, a machine can listen on any address.
+  const addresses = await Promise.all(candidates.map(({ peer }) => lookup(peer.host).catch(() => null)));
+  return candidates.find((_node, index) => isThisMachine(addresses[index]?.address ?? '-'));
 }
 
 /**
