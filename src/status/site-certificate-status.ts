@@ -6,7 +6,7 @@ export type OrderFailureCause = 'dns' | 'port-80' | 'authority';
 export interface SiteCertificateStatus {
   /** `none` until an operator has chosen one. */
   readonly source: 'none' | 'acme' | 'given';
-  /** The URL of the ACME directory. */
+  /** The URL of the ACME directory. Only operators receive it. */
   readonly directory?: string;
   /** The SHA-256 fingerprint of the certificate that this node serves, as `AB:CD:…`; null if it has none. */
   readonly fingerprint: string | null;

@@ -1,16 +1,15 @@
 /*
  * `conclave https` gives a running cluster what `init --start --name` gives a new one. It checks the
- * machines, edits their configurations, restarts one node at a time, and continues in `start-https.ts`.
+ * machines, restarts them with the site (`switch-site.ts`), and continues in `start-https.ts`.
  * Without `--name`, it only changes the certificate, which needs no ssh.
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
 import { parseAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
-import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
+import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import type { SharedValues } from '../../config/shared-settings.ts';
-import { ADDRESS_UNIT, SITE_PORTS, type Site } from '../../config/site.ts';
+import { SITE_PORTS, type Site } from '../../config/site.ts';
 import { isTrial, needsSecretText } from '../../config/trial.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { publicUrls } from '../../transport/http/http-gate.ts';
@@ -23,18 +22,19 @@ import { CliError, printLines } from '../output.ts';
 import { checkMachines, type Machine } from '../setup/check-machines.ts';
 import { closingLines } from '../setup/first-visit.ts';
 import { NIGHTLY_NOTE, startNightlyBackupsOn } from '../setup/nightly-timer.ts';
-import { StepError, replacementCommand, requireUnit, resumable, runOn, runStep } from '../setup/system.ts';
+import { requireUnit, resumable } from '../setup/system.ts';
 import {
   NEEDS_CERTIFICATE,
   certificateSourceOf,
   nameOf,
   planHttps,
   siteOf,
+  type Current,
   type HttpsOptions,
   type HttpsPlan,
 } from './https-plan.ts';
-import { withSite } from './site-edit.ts';
 import { setCertificate, startHttps, untilCertified } from './start-https.ts';
+import { configOn, switchSite } from './switch-site.ts';
 
 export interface HttpsCommandOptions extends HttpsOptions {
   readonly config?: string;
@@ -42,10 +42,8 @@ export interface HttpsCommandOptions extends HttpsOptions {
   readonly yes?: boolean;
 }
 
-/** A member's machine, with its configuration. */
 interface MemberMachine extends Machine {
   readonly status: NodeStatus;
-  readonly config: ClusterConfig;
 }
 
 export async function httpsCommand(options: HttpsCommandOptions): Promise<number> {
@@ -62,7 +60,11 @@ async function changeCertificate({ site, file }: ClusterConfig, options: HttpsOp
   if (site === undefined || (options.address ?? options.proxy) !== undefined)
     throw new CliError("add the chat's host name, such as --name chat.example.com.");
 
-  const source = certificateSourceOf(options, site.name);
+  const source = certificateSourceOf(
+    options,
+    site.name,
+    currentOf(await queryCluster({ config: file }), site),
+  );
   if (source === null) throw new CliError('add --cert and --key, or --accept-terms to order a certificate.');
 
   await setCertificate(source, { config: file });
@@ -80,39 +82,44 @@ async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { nam
   const members = membersOf(cluster);
   const hosts = members.map(({ peer }) => peer.host);
 
-  const plan = planHttps(options, hosts, config.site);
+  const plan = planHttps(options, hosts, currentOf(cluster, config.site));
   if (plan.kind === 'site' && plan.certificate === null && !keepsCertificate(cluster, config, plan.site))
     throw new CliError(NEEDS_CERTIFICATE);
   if (options.yes !== true) await refuseChangedAddresses(config, plan);
 
   // A run that was interrupted may have reached only some machines.
-  const machines = members.map((member) => ({ ...member, config: configOn(member.peer.host, config.file) }));
-  const sites = machines.map((machine) => machine.config.site);
-  await checkMachines(
-    machines,
-    plan,
-    sites.find((site) => site?.address === siteOf(plan)?.address),
-  );
+  const machines = members.map(({ peer: { host }, status }) => ({
+    host,
+    status,
+    config: configOn(host, config.file),
+  }));
+  const site = siteOf(plan);
+  const sameAddress = machines.find((machine) => machine.config.site?.address === site?.address);
+  await checkMachines(members, plan, sameAddress?.config.site);
 
-  for (const machine of machines) changeSite(machine, siteOf(plan));
-  const summary = await startHttps(plan, hosts, target);
+  const summary = await switchSite(machines, site, () => startHttps(plan, hosts, target));
 
   const withoutBackups = members.filter(({ status }) => status.nightlyBackup === null);
   startNightlyBackupsOn(withoutBackups.map(({ peer }) => peer.host));
   printLines(
     '',
     ...summary,
-    ...(plan.kind === 'site' && config.site === undefined ? [plainPortsNote(plan.site)] : []),
+    ...(site !== undefined && config.site === undefined ? [plainPortsNote(site)] : []),
     ...(withoutBackups.length === 0 ? [] : NIGHTLY_NOTE),
     ...(await closingLines(config, `https://${nameOf(plan)}`)),
   );
 }
 
+const currentOf = (cluster: ClusterAnswers, site: Site | undefined): Current => ({
+  address: site?.address,
+  directory: runningNodes(cluster).flatMap(({ siteCertificate }) => siteCertificate?.directory ?? [])[0],
+});
+
 const plainPortsNote = ({ name }: Site): string =>
   `The ports without TLS now refuse other machines. Move bots to tls://${name}:${SITE_PORTS.clientTls}, and webhooks to https://${name}`;
 
 /** @throws {CliError} unless all members run, because each must restart. */
-function membersOf(cluster: ClusterAnswers): readonly Omit<MemberMachine, 'config'>[] {
+function membersOf(cluster: ClusterAnswers): readonly MemberMachine[] {
   const { healthy, line } = judgeCluster(cluster.answers);
   const unready = new CliError(`all nodes must run first (${line}). To check: npx --no conclave status`);
   if (!healthy) throw unready;
@@ -146,28 +153,4 @@ async function refuseChangedAddresses(config: ClusterConfig, plan: HttpsPlan): P
   throw new CliError(
     `this replaces ${joinWithAnd(ended)}. Bots, webhooks and IRC clients must then use ${nameOf(plan)}, and "sso setup" and "email setup" must be run again. To continue, add --yes.`,
   );
-}
-
-function configOn(host: string, file: string): ClusterConfig {
-  const text = runOn(host, `cat ${shellQuote(file)}`);
-  if (text === null) throw new CliError(`cannot read ${file} on ${host}. Let root log in there with ssh.`);
-  return resolveConfig(text, file);
-}
-
-/** Edits a machine's configuration, and restarts its node as soon as the cluster can spare it. */
-function changeSite({ peer: { host }, status, config }: MemberMachine, site: Site | undefined): void {
-  const { file, text: oldText = '' } = config;
-  const text = withSite(oldText, site);
-  // Throws if the edit has made the file invalid.
-  resolveConfig(text, file);
-
-  const oldAddress = config.site?.address;
-  if (oldAddress !== undefined && oldAddress !== site?.address)
-    runStep(host, `systemctl disable --now ${ADDRESS_UNIT}${oldAddress}`);
-
-  if (text !== oldText && runOn(host, replacementCommand(file, text), text) === null)
-    throw new StepError(`${file} could not be written on ${host}.`);
-
-  const isWaiting = status.waitingSettings.some(({ key }) => /^(site|tls)\./.test(key));
-  if (text !== oldText || isWaiting) runStep(host, `conclave restart ${status.node}`);
 }

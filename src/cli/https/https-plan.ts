@@ -40,6 +40,12 @@ interface ProxyPlan {
 
 export type HttpsPlan = SitePlan | ProxyPlan;
 
+/** The floating address and the ACME directory of a running cluster. */
+export interface Current {
+  readonly address?: string | undefined;
+  readonly directory?: string | undefined;
+}
+
 export const HTTP_PROXIES = 'strangers.httpProxies';
 const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 
@@ -53,27 +59,27 @@ export const nameOf = (plan: HttpsPlan): string => (plan.kind === 'site' ? plan.
 
 /**
  * @param hosts the cluster's machines.
- * @param current the site that the cluster has, whose address stays unless the options give another.
+ * @param current what the cluster has, which stays unless the options replace it.
  * @throws {CliError} if the options are incomplete or contradict each other.
  */
 export function planHttps(
   options: HttpsOptions & { readonly name: string },
   hosts: readonly string[],
-  current?: Site,
+  current: Current = {},
 ): HttpsPlan {
   const name = checkedHost(options.name.replace(/^https:\/\/|\/$/gi, ''));
   if (!SiteSchema.safeParse({ name }).success)
     throw new CliError(`--name ${options.name}: must be a host name, such as chat.example.com.`);
   if (options.proxy !== undefined) return planProxy(name, options.proxy, options);
 
-  const address = options.address === undefined ? current?.address : checkedAddress(options.address, hosts);
+  const address = options.address === undefined ? current.address : checkedAddress(options.address, hosts);
   if (address === undefined && hosts.length > 1)
     throw new CliError(
       `several machines need one address for ${name}. Add --address with an unused address in their subnet. In a cloud, use the provider's balancer and --proxy SUBNET.`,
     );
 
   const site = address === undefined ? { name } : { name, address };
-  return { kind: 'site', site, certificate: certificateSourceOf(options, name) };
+  return { kind: 'site', site, certificate: certificateSourceOf(options, name, current) };
 }
 
 function planProxy(name: string, text: string, options: HttpsOptions): ProxyPlan {
@@ -101,7 +107,11 @@ function checkedAddress(text: string, hosts: readonly string[]): string {
 }
 
 /** Returns null if the options name no source. @throws {CliError} */
-export function certificateSourceOf(options: HttpsOptions, name: string): CertificateSource | null {
+export function certificateSourceOf(
+  options: HttpsOptions,
+  name: string,
+  current: Current,
+): CertificateSource | null {
   const { acceptTerms = false, acmeDirectory, cert, key } = options;
   if ((cert ?? key) !== undefined) {
     if (acceptTerms || acmeDirectory !== undefined)
@@ -115,7 +125,9 @@ export function certificateSourceOf(options: HttpsOptions, name: string): Certif
     throw new CliError(`--acme-directory ${acmeDirectory}: must be an https URL.`);
   if (acmeDirectory !== undefined && !acceptTerms)
     throw new CliError('--acme-directory needs --accept-terms, which accepts the terms of that authority.');
-  return acceptTerms ? { source: 'acme', directory: acmeDirectory ?? LETS_ENCRYPT } : null;
+  return acceptTerms
+    ? { source: 'acme', directory: acmeDirectory ?? current.directory ?? LETS_ENCRYPT }
+    : null;
 }
 
 function readCertificate(cert: string, key: string, name: string): string {

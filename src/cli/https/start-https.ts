@@ -1,6 +1,6 @@
 /*
- * The last steps of `init --start` and `https`, once the nodes run with their site: the shared settings, the
- * floating address, and the certificate. Each step can be repeated, and waits until it has seen its effect.
+ * The last steps of `init --start` and `https`, once the nodes run with their site: the floating address,
+ * the certificate, and the settings. Each step can be repeated, and waits until it has seen its effect.
  */
 
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ import type { AdminRequest } from '../api/admin-request.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { addressProblems, holdersIn } from '../diagnose/address-holders.ts';
-import { printLines } from '../output.ts';
+import { printError, printLines } from '../output.ts';
 import { StepError, runStep } from '../setup/system.ts';
 import { HTTP_PROXIES, type CertificateSource, type HttpsPlan } from './https-plan.ts';
 
@@ -35,18 +35,21 @@ export async function startHttps(
   hosts: readonly string[],
   cluster: ClusterOptions,
 ): Promise<readonly string[]> {
-  await storeSettings(plan, cluster);
-  if (plan.kind === 'proxy')
+  if (plan.kind === 'proxy') {
+    await storeSettings(plan, cluster);
     return [
       `Give the balancer a certificate for ${plan.name}, and port 8001 of each machine as its targets. Its health check is /readyz?election=ok`,
     ];
+  }
 
   const { site, certificate } = plan;
   const holder = site.address === undefined ? [] : [await startAddress(site.address, hosts, cluster)];
   if (certificate !== null) await setCertificate(certificate, cluster);
   const summary = await untilCertified(cluster);
-
   await untilServed(site, site.address ?? hosts[0] ?? '', cluster);
+
+  // The old URLs stay until the new one works, in case the cluster must return to them.
+  await storeSettings(plan, cluster);
   return [summary, ...holder];
 }
 
@@ -112,6 +115,8 @@ export async function untilCertified(cluster: ClusterOptions): Promise<string> {
     const fingerprints = new Set(nodes.map(({ siteCertificate }) => siteCertificate?.fingerprint));
     return fingerprints.size === 1 ? null : 'the nodes have different certificates.';
   });
+
+  if (first?.certificateDoubt) printError(`warning: ${first.certificateDoubt}.`);
 
   const validity = `The certificate is valid until ${first?.certificateEndsAt?.slice(0, 10)}`;
   return first?.siteCertificate?.source === 'acme'

@@ -28,7 +28,12 @@ export async function checkMachines(
   printLines(`Checking ${machines.map(({ peer }) => peer.host).join(', ')}`);
 
   const reports = machines.map((machine) => {
-    const reaches = machines.filter((it) => it !== machine).flatMap(({ peer, http }) => [peer, http]);
+    const others = machines.filter((it) => it !== machine);
+    const reaches = others.flatMap(({ peer, http }) => [
+      peer,
+      http,
+      ...publicPortsOf(plan).map((port) => ({ host: peer.host, port })),
+    ]);
     return reportOf(machine.peer.host, { listens: machine.listens, reaches, site });
   });
 
@@ -46,6 +51,12 @@ export async function checkMachines(
       `nothing was changed. Fix the following, then run this again:\n${problems.map((it) => `- ${it}`).join('\n')}`,
     );
   for (const warning of dns.warnings) printError(`warning: ${warning}`);
+}
+
+/** The ports that must be open to everyone, and so to the other machines too. */
+function publicPortsOf(plan: HttpsPlan | null): readonly number[] {
+  if (plan?.kind !== 'site') return [];
+  return plan.certificate?.source === 'acme' ? [SITE_PORTS.redirect, SITE_PORTS.https] : [SITE_PORTS.https];
 }
 
 /** Runs `machine-check.ts` on a machine. Its problems begin with the host. */

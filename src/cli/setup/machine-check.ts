@@ -63,7 +63,7 @@ export async function problemsOfThisMachine({ listens, reaches, site }: MachineN
 
 async function ifSilent({ host, port }: Address): Promise<readonly string[]> {
   if (await responds(host, port)) return [];
-  return [`port ${port} of ${host} does not respond. Open it in the firewall, for the cluster's machines.`];
+  return [`port ${port} of ${host} does not respond. Open it in the firewall.`];
 }
 
 /** Whether a machine accepts or refuses a connection. A firewall that drops it looks like no machine. */

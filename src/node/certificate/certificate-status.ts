@@ -69,11 +69,10 @@ export function certificateWarning(
 
 function failedOrder(record: CertificateRecord, name: string, nowMs: number): string | null {
   const order = orderStatus(record, nowMs);
-  if (order?.state !== 'failed' || record.source.kind !== 'acme') return null;
+  if (order?.state !== 'failed') return null;
 
   const { cause, why, retryAt } = order;
-  const retry = `npx --no conclave https --accept-terms --acme-directory ${record.source.directory}`;
-  return `ordering a certificate for ${name} failed: ${why}. ${FIXES[cause](name)}. The next attempt is at ${retryAt}. To retry sooner: ${retry}`;
+  return `ordering a certificate for ${name} failed: ${why}. ${FIXES[cause](name)}. The next attempt is at ${retryAt}. To retry sooner: npx --no conclave https --accept-terms`;
 }
 
 /** The sentence for administrators, once waiting is unlikely to help; otherwise null. */

@@ -63,10 +63,10 @@ export async function runOrder(
     if (shared.record?.attempts !== attempts) return;
 
     const { directory, accountKey } = record.source;
-    logger.info(`ordering a certificate for ${name} from ${directory}`);
+    logger.info(`ordering a certificate for ${name} from ${new URL(directory).host}`);
     const pem = await parts.order({ name, directory, accountKey, signal, nowMs, onIssued });
-    const certificate = { ...checkIssued(pem, record, parts), generation: record.generation, doubt: null };
-    note(afterSuccess(attempts), certificate);
+    const issued = checkIssued(pem, record, parts);
+    note(afterSuccess(attempts), { ...issued, generation: record.generation, doubt: doubtAbout(issued) });
   } catch (error) {
     if (canceled.aborted) return;
     note(afterFailure(attempts, failureFrom(error), nowMs()));
@@ -82,6 +82,15 @@ async function storeOnMajority(shared: SharedRecord, signal: AbortSignal): Promi
       );
     });
   }
+}
+
+/** Says so if the chain leads to no authority that this machine trusts, as that of a staging directory. */
+function doubtAbout({ pem }: SiteCertificate): string | null {
+  const missing = missingIssuer(pem);
+  return (
+    missing &&
+    `the certificate leads to the unknown authority ${JSON.stringify(missing.name)}, so browsers may reject it`
+  );
 }
 
 /** @throws unless the new certificate is better than the one in use. */

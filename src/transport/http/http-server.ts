@@ -418,9 +418,12 @@ function addMonitoringRoutes(app: FastifyInstance, options: HttpAppOptions, guar
   const { source, metrics } = options;
   app.get('/status', admits('anyone'), (request) => {
     const status = source.status();
+    if (guard.isOperator(request)) return status;
+
     // `stateHash` covers all messages. By comparing it before and after a message, an untrusted caller could
-    // test guesses of its text.
-    return guard.isOperator(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
+    // test guesses of its text. The URL of an ACME directory can have an account's token.
+    const siteCertificate = status.siteCertificate && { ...status.siteCertificate, directory: undefined };
+    return { ...status, stateHash: '', nodeJs: undefined, siteCertificate };
   });
 
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));

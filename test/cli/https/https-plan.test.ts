@@ -18,9 +18,17 @@ describe('the plan for HTTPS', () => {
 
   it('needs no address for one machine, and keeps the address that a cluster has', () => {
     expect(planHttps({ name }, ['192.0.2.11'])).toMatchObject({ site: { name } });
-    expect(planHttps({ name }, HOSTS, { name: 'old.example.com', address })).toMatchObject({
+    expect(planHttps({ name }, HOSTS, { address })).toMatchObject({
       site: { name, address },
     });
+  });
+
+  it('keeps the authority that a cluster has, unless another is named', () => {
+    const [own, other] = ['https://ca.example.com/dir', 'https://other.example.com/dir'];
+    const orderWith = (options: object) =>
+      planHttps({ name, acceptTerms: true, ...options }, HOSTS, { address, directory: own });
+    expect(orderWith({})).toMatchObject({ certificate: { directory: own } });
+    expect(orderWith({ acmeDirectory: other })).toMatchObject({ certificate: { directory: other } });
   });
 
   it('accepts a name and an address as people write them', () => {

@@ -287,6 +287,20 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
       expect(await m1.attempt(script)).toEqual({ code: 2, output });
     });
 
+    it('https returns the cluster to how it was if it gets no certificate', async () => {
+      const stateOf = (machine: Machine): Promise<string> =>
+        machine.run('cat /etc/conclave/cluster.config.json; conclave settings; ss -Hltn sport = :443');
+      const before = await Promise.all([m1, m2, m3].map(stateOf));
+
+      await services.pebble.setDns(CHAT_NAME, 'failing');
+      const result = await m1.attempt(scriptOf(SECTIONS.existing));
+      await services.pebble.setDns(CHAT_NAME, 'working');
+
+      expect(result).toEqual({ code: 1, output: expect.stringMatching(/cause is DNS.*runs as before/s) });
+      expect(await Promise.all([m1, m2, m3].map(stateOf))).toEqual(before);
+      expect(await holdersAmong(m1, m2, m3)).toEqual([]);
+    });
+
     it('https gives the running cluster HTTPS with failover, and keeps its messages and comments', async () => {
       await m1.run('conclave users registration open');
       await m1.run(`printf '1|ann|a long password\\n3|ann|from before\\n' | conclave chat`);

@@ -1,0 +1,79 @@
+/* Moves the machines of a running cluster to another site, one at a time, and back if that fails. */
+
+import { shellQuote } from '../../base/shell-quote.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { resolveConfig } from '../../config/load-config.ts';
+import { ADDRESS_UNIT, type Site } from '../../config/site.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+import { CliError, printError } from '../output.ts';
+import { StepError, replacementCommand, runOn, runStep } from '../setup/system.ts';
+import { withSite } from './site-edit.ts';
+
+/** A member's machine as it was before the command. */
+export interface SiteMachine {
+  readonly host: string;
+  readonly status: NodeStatus;
+  readonly config: ClusterConfig;
+}
+
+export function configOn(host: string, file: string): ClusterConfig {
+  const text = runOn(host, `cat ${shellQuote(file)}`);
+  if (text === null) throw new CliError(`cannot read ${file} on ${host}. Let root log in there with ssh.`);
+  return resolveConfig(text, file);
+}
+
+/**
+ * Gives every machine the site, and then runs `finish`. A cluster's first site ends its other ways in, and
+ * has no certificate yet. So if a step fails, such a cluster returns to how it was.
+ */
+export async function switchSite<Result>(
+  machines: readonly SiteMachine[],
+  site: Site | undefined,
+  finish: () => Promise<Result>,
+): Promise<Result> {
+  const reached: SiteMachine[] = [];
+  try {
+    for (const machine of machines) {
+      reached.push(machine);
+      changeSite(machine, site);
+    }
+    return await finish();
+  } catch (error) {
+    const isFirstSite = machines.every(({ config }) => config.site === undefined);
+    if (site === undefined || !isFirstSite || !(error instanceof StepError)) throw error;
+
+    printError(`${error.message}\nReturning to the previous configuration`);
+    for (const machine of reached) revert(machine, site);
+    throw new StepError(`${error.message}\nThe chat runs as before. If you have stopped a proxy, start it.`);
+  }
+}
+
+/** Edits a machine's configuration, and restarts its node as soon as the cluster can spare it. */
+function changeSite({ host, status, config }: SiteMachine, site: Site | undefined): void {
+  const { file, text: oldText = '' } = config;
+  const text = withSite(oldText, site);
+  // Throws if the edit has made the file invalid.
+  resolveConfig(text, file);
+
+  if (config.site?.address !== site?.address) stopAddress(host, config.site);
+  if (text !== oldText) write(host, file, text);
+
+  // An interrupted run may have written the file already.
+  const isWaiting = status.waitingSettings.some(({ key }) => /^(site|tls)\./.test(key));
+  if (text !== oldText || isWaiting) runStep(host, `conclave restart ${status.node}`);
+}
+
+function revert({ host, status, config: { file, text = '' } }: SiteMachine, site: Site): void {
+  stopAddress(host, site);
+  write(host, file, text);
+  runStep(host, `conclave restart ${status.node}`);
+}
+
+function stopAddress(host: string, site: Site | undefined): void {
+  if (site?.address !== undefined) runStep(host, `systemctl disable --now ${ADDRESS_UNIT}${site.address}`);
+}
+
+function write(host: string, file: string, text: string): void {
+  if (runOn(host, replacementCommand(file, text), text) === null)
+    throw new StepError(`${file} could not be written on ${host}.`);
+}
