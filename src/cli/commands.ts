@@ -449,7 +449,10 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .argument('[hosts...]', 'the address or host name of each machine')
     .option('--cert <file>', 'your own certificate chain (PEM); without --name, its path on every machine')
     .option('--key <file>', "the certificate's private key")
-    .option('--data <folder>', 'data folder on every machine (default: ./data)')
+    .option(
+      '--data <folder>',
+      'data folder on every machine (default: ./data, or /var/lib/conclave once installed)',
+    )
     .option('--invite-only', 'no effect, because sign-up needs an invitation by default')
     .option(
       '--start',

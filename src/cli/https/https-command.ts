@@ -121,13 +121,15 @@ const plainPortsNote = ({ name }: Site): string =>
 /** @throws {CliError} unless all members run, because each must restart. */
 function membersOf(cluster: ClusterAnswers): readonly MemberMachine[] {
   const { healthy, line } = judgeCluster(cluster.answers);
-  const unready = new CliError(`all nodes must run first (${line}). To check: npx --no conclave status`);
-  if (!healthy) throw unready;
+  const unready = (why: string): CliError =>
+    new CliError(`all nodes must run first (${why}). To check: npx --no conclave status`);
+  if (!healthy) throw unready(line);
 
   return cluster.members.map((member) => {
     const status = runningNodes(cluster).find(({ node }) => node === member.id);
     const [peer, http] = [member.peer, member.http].map(parseAddress);
-    if (status === undefined || peer === undefined || http === undefined) throw unready;
+    if (status === undefined || peer === undefined || http === undefined)
+      throw unready(`${member.id} is down`);
     return { status, peer, http, listens: [] };
   });
 }

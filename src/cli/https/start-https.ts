@@ -121,7 +121,7 @@ export async function untilCertified(cluster: ClusterOptions): Promise<string> {
   const validity = `The certificate is valid until ${first?.certificateEndsAt?.slice(0, 10)}`;
   return first?.siteCertificate?.source === 'acme'
     ? `${validity}, and the cluster renews it.`
-    : `${validity}. To replace it: npx --no conclave https --cert FILE --key FILE`;
+    : `${validity}, and does not renew itself. To replace it: npx --no conclave https --cert FILE --key FILE`;
 }
 
 /** Connects as a user would, but by address, because many routers forward only traffic from outside. */

@@ -23,8 +23,8 @@ export function configOn(host: string, file: string): ClusterConfig {
 }
 
 /**
- * Gives every machine the site, and then runs `finish`. A cluster's first site ends its other ways in, and
- * has no certificate yet. So if a step fails, such a cluster returns to how it was.
+ * Gives every machine the site, and then runs `finish`. A new name ends the cluster's other ways in, and has
+ * no certificate yet. So if a step then fails, the cluster returns to how it was.
  */
 export async function switchSite<Result>(
   machines: readonly SiteMachine[],
@@ -39,8 +39,8 @@ export async function switchSite<Result>(
     }
     return await finish();
   } catch (error) {
-    const isFirstSite = machines.every(({ config }) => config.site === undefined);
-    if (site === undefined || !isFirstSite || !(error instanceof StepError)) throw error;
+    const isNewName = machines.every(({ config }) => config.site?.name !== site?.name);
+    if (site === undefined || !isNewName || !(error instanceof StepError)) throw error;
 
     printError(`${error.message}\nReturning to the previous configuration`);
     for (const machine of reached) revert(machine, site);
@@ -63,10 +63,13 @@ function changeSite({ host, status, config }: SiteMachine, site: Site | undefine
   if (text !== oldText || isWaiting) runStep(host, `conclave restart ${status.node}`);
 }
 
-function revert({ host, status, config: { file, text = '' } }: SiteMachine, site: Site): void {
-  stopAddress(host, site);
-  write(host, file, text);
+function revert({ host, status, config }: SiteMachine, site: Site): void {
+  const oldAddress = config.site?.address;
+  if (oldAddress !== site.address) stopAddress(host, site);
+
+  write(host, config.file, config.text ?? '');
   runStep(host, `conclave restart ${status.node}`);
+  if (oldAddress !== undefined) runStep(host, `systemctl enable --now ${ADDRESS_UNIT}${oldAddress}`);
 }
 
 function stopAddress(host: string, site: Site | undefined): void {

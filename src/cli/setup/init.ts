@@ -12,7 +12,7 @@ import { formatAddress, formatHost } from '../../config/address.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
 import { programFile } from '../../config/folders.ts';
-import { resolveConfig } from '../../config/load-config.ts';
+import { loadConfig, resolveConfig } from '../../config/load-config.ts';
 import { withoutSitePorts, type Site } from '../../config/site.ts';
 import { IDENTITY_FILE } from '../../disk/disk.ts';
 import { adoptPath, makeFolder } from '../../disk/durable-files.ts';
@@ -32,12 +32,11 @@ import { checkedHost } from './checked-host.ts';
 import { DOCTOR_STEP, firstInvitationCode, firstSite, loopbackAdvice, signUpStep } from './first-visit.ts';
 import { NIGHTLY_COMMANDS, NIGHTLY_NOTE } from './nightly-timer.ts';
 import { startCluster } from './start-cluster.ts';
-import { requireUnit, resumable, ssh } from './system.ts';
+import { isHere, requireUnit, resumable, ssh } from './system.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
 import { copyCommands, formatSteps } from '../admin/keys.ts';
-import { isThisMachine } from '../node/preflight.ts';
-import type { NodeConfig } from '../../config/cluster-config.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { clusterJsonSchema } from '../../config/cluster-schema.ts';
 
 /** Without `name`, `cert` and `key` are paths on every machine, and give each node TLS ports of its own. */
@@ -75,7 +74,8 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   // With `--start`, both files may be those of an interrupted run.
   const existing = files.find((file) => existsSync(file));
   const isResumed = start && files.every((file) => existsSync(file));
-  if (existing !== undefined && !isResumed) throw existsError(existing);
+  if (existing !== undefined && !isResumed)
+    throw new CliError(`${existing} already exists. ${newClusterAdvice()}`);
 
   const machines = hosts.length > 0 ? hosts : await askForHosts();
   const plan = httpsPlanOf(options, machines);
@@ -87,12 +87,16 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   const configOptions =
     plan === null ? paths : { ...(paths.data && { data: paths.data }), site: siteOf(plan) };
   const text = `${JSON.stringify(configFor(machines, configOptions, invitationCode), null, 2)}\n`;
-  if (isResumed && readFileSync(configFile, 'utf8') !== text) throw existsError(configFile);
+  if (isResumed && readFileSync(configFile, 'utf8') !== text) throw otherClusterError(loadConfig(configFile));
   const config = resolveConfig(text, configFile);
   const { nodes } = config;
 
   if (start) {
-    await checkMachines(nodes.map(withOwnAddresses), plan, isResumed ? config.site : undefined);
+    await checkMachines(
+      nodes.map((node) => machineOf(node, config)),
+      plan,
+      isResumed ? config.site : undefined,
+    );
     for (const { peer } of nodes) refuseOtherFiles(peer.host, files);
   }
   if (!isResumed) writeFiles({ folder, configFile, secretFile }, text, secret);
@@ -104,10 +108,27 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   return EXIT.ok;
 }
 
-const existsError = (file: string): CliError =>
-  new CliError(
-    `${file} already exists. For a new cluster, move it away or run init in another folder. To change the chat's name, use: npx --no conclave https`,
+/** The installed command always uses /etc/conclave, so another folder is no way out there. */
+const newClusterAdvice = (): string =>
+  systemdTemplate() === null
+    ? 'For a new cluster, move it away or run init in another folder.'
+    : 'For a new cluster, see docs/guides/installation.md#starting-over';
+
+function otherClusterError({ file, nodes, site }: ClusterConfig): CliError {
+  const values = [
+    ...(site === undefined ? [] : [`--name ${site.name}`]),
+    ...(site?.address === undefined ? [] : [`--address ${site.address}`]),
+    ...nodes.map(({ peer }) => peer.host),
+  ];
+  return new CliError(
+    [
+      `${file} already exists, and differs from what this command would write. It has: ${values.join(' ')}`,
+      'To resume, give init the same values, in this order.',
+      'To change the name or the address of a running cluster, use: npx --no conclave https',
+      newClusterAdvice(),
+    ].join('\n'),
   );
+}
 
 /** Returns null if the options ask for no HTTPS under one name. @throws {CliError} */
 function httpsPlanOf(options: InitOptions, hosts: readonly string[]): HttpsPlan | null {
@@ -123,9 +144,14 @@ function httpsPlanOf(options: InitOptions, hosts: readonly string[]): HttpsPlan 
   return plan;
 }
 
-function withOwnAddresses(node: NodeConfig): Machine {
+function machineOf(node: NodeConfig, { tls }: ClusterConfig): Machine {
   const own = withoutSitePorts(node);
-  return { peer: node.peer, http: node.http, listens: ENDPOINTS.flatMap((endpoint) => own[endpoint] ?? []) };
+  return {
+    peer: node.peer,
+    http: node.http,
+    tls,
+    listens: ENDPOINTS.flatMap((endpoint) => own[endpoint] ?? []),
+  };
 }
 
 function writeFiles(
@@ -219,7 +245,7 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
 
 /** @throws {CliError} if copying would overwrite a file on another machine that differs from this one's. */
 function refuseOtherFiles(host: string, files: readonly string[]): void {
-  if (isThisMachine(host)) return;
+  if (isHere(host)) return;
 
   // Prints a line for each file that exists. It ends in `true`, so only ssh can fail.
   const output = ssh(host, `sha256sum ${files.map(shellQuote).join(' ')} 2> /dev/null; true`);
@@ -229,7 +255,7 @@ function refuseOtherFiles(host: string, files: readonly string[]): void {
   for (const file of files) {
     const line = output.split('\n').find((it) => it.endsWith(file));
     if (line !== undefined && !(existsSync(file) && line.startsWith(hashOf(file))))
-      throw new CliError(`${file} already exists on ${host}. For a new cluster, move it away.`);
+      throw new CliError(`${file} already exists on ${host}. ${newClusterAdvice()}`);
   }
 }
 

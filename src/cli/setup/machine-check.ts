@@ -6,15 +6,16 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { lookup } from 'node:dns/promises';
-import { connect, isIP } from 'node:net';
+import { connect } from 'node:net';
 import { z } from 'zod';
 import type { Address } from '../../config/address.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
+import type { CertificateFiles } from '../../config/cluster-config.ts';
 import { ownVersion } from '../../config/folders.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { ADDRESS_UNIT, SITE_PORTS, SiteSchema, type Site } from '../../config/site.ts';
 import { tryToListen } from '../../node/settings/start-check.ts';
+import { checkCertificate } from '../../secrets/certificate.ts';
 import type { ListenError } from '../../transport/listen-error.ts';
 import { localAddresses, neighborOf } from '../https/local-network.ts';
 import { stillRunning } from '../node/preflight.ts';
@@ -27,6 +28,8 @@ const MachineNeeds = z.object({
   listens: z.array(AddressSchema),
   /** The ports of the other machines that it must reach. */
   reaches: z.array(AddressSchema),
+  /** The certificate of its own that a new node will read. */
+  tls: z.object({ certFile: z.string(), keyFile: z.string() }).nullish(),
   site: SiteSchema.optional(),
 });
 export type MachineNeeds = z.output<typeof MachineNeeds>;
@@ -51,13 +54,15 @@ export async function checkMachineCommand(json: string): Promise<number> {
 }
 
 /** Returns one sentence with its fix for each need that is not met. */
-export async function problemsOfThisMachine({ listens, reaches, site }: MachineNeeds): Promise<string[]> {
+export async function problemsOfThisMachine(needs: MachineNeeds): Promise<string[]> {
+  const { listens, reaches, tls, site } = needs;
   const problems = [
     ...(await busyPorts(listens, site)),
     ...(await Promise.all(reaches.map(ifSilent))).flat(),
   ];
+  if (tls) problems.push(...unusableCertificate(tls));
   if (site !== undefined) problems.push(...outdatedUnits());
-  if (site?.address !== undefined) problems.push(...(await floatingAddressProblems(site.address, reaches)));
+  if (site?.address !== undefined) problems.push(...floatingAddressProblems(site.address));
   return problems;
 }
 
@@ -110,6 +115,15 @@ async function portsOfRunningNode(): Promise<ReadonlySet<number>> {
   return new Set(running.flatMap((node) => ENDPOINTS.flatMap((endpoint) => node[endpoint]?.port ?? [])));
 }
 
+function unusableCertificate(files: CertificateFiles): readonly string[] {
+  try {
+    checkCertificate(files);
+    return [];
+  } catch (error) {
+    return [`${(error as Error).message} Without --name, every machine needs its own certificate there.`];
+  }
+}
+
 /** The units of an installation with npm are copies, which an upgrade does not replace. */
 function outdatedUnits(): readonly string[] {
   const unitText = (unit: string): string =>
@@ -121,7 +135,7 @@ function outdatedUnits(): readonly string[] {
     : ['its systemd units are missing or outdated. See docs/guides/installation.md#installing-with-npm'];
 }
 
-async function floatingAddressProblems(floating: string, peers: MachineNeeds['reaches']): Promise<string[]> {
+function floatingAddressProblems(floating: string): readonly string[] {
   const problems: string[] = [];
   if (spawnSync('keepalived', ['--version']).error !== undefined || !existsSync('/usr/bin/curl'))
     problems.push('the floating address needs keepalived and curl. Run there: apt install keepalived curl');
@@ -136,11 +150,6 @@ async function floatingAddressProblems(floating: string, peers: MachineNeeds['re
       `no interface has ${floating} in its subnet (${subnets.join(', ')}). Use an unused address in a subnet that all machines share.`,
     );
   }
-
-  const family = isIP(floating);
-  for (const host of new Set(peers.map((peer) => peer.host)))
-    if ((await lookup(host, { family }).catch(() => null))?.family !== family)
-      problems.push(`${host} has no IPv${family} address, which keepalived needs for ${floating}.`);
   return problems;
 }
 

@@ -3,9 +3,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
-import { isThisMachine } from '../node/preflight.ts';
 import { printError, printLines } from '../output.ts';
-import { runOn } from './system.ts';
+import { isHere, runOn } from './system.ts';
 
 const ENABLE_TIMER = 'systemctl enable --now conclave-backup.timer';
 
@@ -42,13 +41,13 @@ export function startNightlyBackupsHere(): void {
 
 /** Prints and runs commands until one fails. That only warns, because a node works without backups. */
 function runOrWarn(commands: readonly string[], host: string): void {
-  const isHere = isThisMachine(host);
+  const isLocal = isHere(host);
   for (const command of commands) {
-    printLines(isHere ? command : `ssh ${host} ${command}`);
+    printLines(isLocal ? command : `ssh ${host} ${command}`);
     if (runOn(host, command) !== null) continue;
 
     printError(
-      `warning: ${isHere ? 'this machine' : host} has no nightly backup yet. Fix the cause, then run there: ${commands.join(' && ')}`,
+      `warning: ${isLocal ? 'this machine' : host} has no nightly backup yet. Fix the cause, then run there: ${commands.join(' && ')}`,
     );
     return;
   }

@@ -11,7 +11,7 @@ import { startHttps } from '../https/start-https.ts';
 import { printLines, systemdTemplate } from '../output.ts';
 import { closingLines, firstSite } from './first-visit.ts';
 import { NIGHTLY_NOTE, startNightlyBackupsOn } from './nightly-timer.ts';
-import { StepError, runStep } from './system.ts';
+import { StepError, isHere, runStep } from './system.ts';
 
 const STARTUP_TIMEOUT_MS = 60_000;
 const POLL_EVERY_MS = 200;
@@ -31,7 +31,8 @@ export async function startCluster(
   const { nodes } = config;
   const hosts = nodes.map(({ peer }) => peer.host);
 
-  for (const command of copyCommands(nodes, files)) runStep('localhost', command);
+  const others = nodes.filter(({ peer }) => !isHere(peer.host));
+  for (const command of copyCommands(others, files)) runStep('localhost', command);
   for (const { id, peer } of nodes) runStep(peer.host, `systemctl enable --now ${systemdTemplate()}${id}`);
   const verdict = await untilComplete(config);
 

@@ -4,6 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
+import { isIP } from 'node:net';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import { CliError, EXIT, printError, printLines, systemdTemplate } from '../output.ts';
@@ -62,9 +63,18 @@ export function ssh(host: string, command: string, input = ''): string | null {
   return status === 0 ? stdout : null;
 }
 
+/** Like `isThisMachine`, but also recognizes an alias in DNS. */
+export function isHere(host: string): boolean {
+  if (isIP(host) !== 0 || isThisMachine(host)) return isThisMachine(host);
+
+  // Each line begins with an address of the host.
+  const { stdout } = spawnSync('getent', ['ahosts', host], { encoding: 'utf8' });
+  return (stdout?.match(/^\S+/gm) ?? []).some(isThisMachine);
+}
+
 /** Like `ssh`, but needs no login for this machine. */
 export function runOn(host: string, command: string, input = ''): string | null {
-  if (!isThisMachine(host)) return ssh(host, command, input);
+  if (!isHere(host)) return ssh(host, command, input);
 
   const { status, stdout } = spawnSync('sh', ['-c', command], {
     input,
@@ -79,7 +89,7 @@ export class StepError extends CliError {}
 
 /** Prints and runs a shell command on a machine. @throws {StepError} */
 export function runStep(host: string, command: string): void {
-  printLines(isThisMachine(host) ? command : `ssh ${host} ${command}`);
+  printLines(isHere(host) ? command : `ssh ${host} ${command}`);
   if (runOn(host, command) === null) throw new StepError('that command failed.');
 }
 

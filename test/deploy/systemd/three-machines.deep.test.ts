@@ -133,6 +133,19 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
       expect(await m1.attempt(script)).toEqual({ code: 2, output: expect.stringContaining(why) });
     });
 
+    it.each([
+      ['192.0.2.13', '192.0.2.31', /:\n- cannot log in to 192.0.2.31[^\n]*\n$/],
+      ['192.0.2.13', 'a.example.com', /192.0.2.11 and a.example.com are the same machine/],
+      [':14000/dir', ':14001/dir', /certificate authority is unusable.*ECONNREFUSED/],
+      [':14000/dir', ':14000/typo', /certificate authority is unusable.*404/],
+      [/--name .* 192.0.2.10/, '--cert a.pem --key b.pem', /a.pem: no such file.*Without --name/],
+    ])('init refuses a command in which %s became %s', async (right, wrong, why) => {
+      await m1.run(`echo '${m1.address} a.example.com' >> /etc/hosts`);
+      const script = scriptOf(SECTIONS.create).replace(right, wrong);
+      expect(await m1.attempt(script)).toEqual({ code: 2, output: expect.stringMatching(why) });
+      expect(await m1.run('ls /etc/conclave')).toBe('');
+    });
+
     it('init stops if a firewall blocks VRRP, and orders nothing', async () => {
       const ends = [m1, m2, m3].map((machine) => machine.drop('--protocol 112'));
       const result = await m1.attempt(scriptOf(SECTIONS.create));
@@ -140,6 +153,11 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
 
       expect(result).toEqual({ code: 1, output: expect.stringContaining('Allow VRRP') });
       expect(services.pebble.orderCount).toBe(0);
+    });
+
+    it('init names the values with which it can resume', async () => {
+      const { output } = await m1.attempt(scriptOf(SECTIONS.create).replace(CHAT_NAME, 'other.example.com'));
+      expect(output).toContain(`It has: --name ${CHAT_NAME} --address ${FLOATING_ADDRESS} ${m1.address}`);
     });
 
     it('init resumes, and names port 80 if the authority cannot reach it', async () => {
@@ -318,6 +336,15 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
 
     it('https restarts no node the second time', async () => {
       expect(await type(commandsOf(SECTIONS.existing))).not.toContain('restart');
+    });
+
+    it('https keeps the old name if the new one gets no certificate', async () => {
+      await m1.run(`echo '${FLOATING_ADDRESS} other.example.com' >> /etc/hosts`);
+      await services.pebble.setDns('other.example.com', 'failing');
+
+      const { output } = await m1.attempt('conclave https --name other.example.com --yes');
+      expect(output).toContain('runs as before');
+      await until('the page is served', async () => (await pageStatus()) === PAGE_OK);
     });
 
     it('an upgrade of the package on every machine loses no message', async () => {
