@@ -110,7 +110,7 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
 
     it('init lists what is wrong with DNS, a port and a firewall, and changes nothing', async () => {
       await pointNameAt(m1.address, [m1]);
-      await m2.run('systemd-run --unit=squatter --socket-property=ListenStream=443 true');
+      await m2.run('systemd-run --unit=squatter --socket-property=ListenStream=443 sleep infinity');
       const endDrop = m3.drop('--protocol tcp --destination-port 7001');
 
       const { code, output } = await m1.attempt(scriptOf(SECTIONS.create));
@@ -120,7 +120,7 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
       expect(code).toBe(2);
 
       await pointNameAt(FLOATING_ADDRESS, [m1]);
-      await m2.run('systemctl stop squatter.socket');
+      await m2.run('systemctl stop squatter.socket squatter.service');
       endDrop();
       for (const machine of [m1, m2, m3]) expect(await machine.run('ls /etc/conclave')).toBe('');
     });
