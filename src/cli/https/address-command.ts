@@ -29,6 +29,11 @@ export interface AddressOptions {
 }
 
 const POLL_EVERY_MS = 1_000;
+/**
+ * How long a removed machine still gets advertisements. It would claim the address after a second without
+ * them, but its keepalived needs several to notice that its node no longer serves.
+ */
+const KEEP_REMOVED_MS = 10_000;
 
 /** Runs until keepalived ends. @returns 1 unless a signal has stopped it. */
 export async function addressCommand(floating: string, options: AddressOptions): Promise<number> {
@@ -41,7 +46,8 @@ export async function addressCommand(floating: string, options: AddressOptions):
   // The configuration names the peers until the node answers.
   const file = join(options.folder, 'keepalived.conf');
   const configuredPeers = nodes.filter((node) => node !== own).map(({ peer }) => peer.host);
-  let text = await fileFor(floating, own, (await peersOf(own)) ?? configuredPeers);
+  const withRemoved = rememberingPeers();
+  let text = await fileFor(floating, own, withRemoved((await peersOf(own)) ?? configuredPeers));
   replaceFile(file, text);
 
   const keepalived = startKeepalived(file, options.folder);
@@ -58,16 +64,34 @@ export async function addressCommand(floating: string, options: AddressOptions):
   );
   while ((await Promise.race([ended, sleep(POLL_EVERY_MS, 'running' as const)])) === 'running') {
     // While the node or the network is down, the last file stays.
-    const peers = await peersOf(own);
-    const next = peers === null ? text : await fileFor(floating, own, peers).catch(() => text);
+    const members = await peersOf(own);
+    if (members === null) continue;
+
+    const peers = withRemoved(members);
+    const next = await fileFor(floating, own, peers).catch(() => text);
     if (next === text || stopping.signal.aborted) continue;
 
     text = next;
     replaceFile(file, text);
     keepalived.kill('SIGHUP');
-    printLines(`keepalived's peers are now: ${peers?.join(', ') || 'none'}`);
+    printLines(`keepalived's peers are now: ${peers.join(', ') || 'none'}`);
   }
   return stopping.signal.aborted ? EXIT.ok : EXIT.failed;
+}
+
+/** Returns a function that adds to its hosts those of earlier calls, until `KEEP_REMOVED_MS` are over. */
+function rememberingPeers(): (hosts: readonly string[]) => readonly string[] {
+  const dropAtMs = new Map<string, number>();
+
+  return (hosts) => {
+    const nowMs = performance.now();
+    for (const [host, atMs] of dropAtMs) {
+      if (atMs <= nowMs) dropAtMs.delete(host);
+      else if (atMs === Infinity) dropAtMs.set(host, nowMs + KEEP_REMOVED_MS);
+    }
+    for (const host of hosts) dropAtMs.set(host, Infinity);
+    return [...dropAtMs.keys()];
+  };
 }
 
 /** The hosts of the other members; null if the node does not answer, or has no members yet. */
