@@ -1,7 +1,7 @@
 /*
  * Decides whether users are better off on another node. A node that is ready can still lack a valid
- * certificate, or the space for uploads. Both can fail on all nodes at once, so a node steps back only while
- * a ready peer ranks higher. The best node thus never steps back.
+ * certificate, a disk that responds, or the space for uploads. Each can fail on all nodes at once, so a node
+ * steps back only while a ready peer ranks higher. The best node thus never steps back.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,6 +28,8 @@ type Report = z.output<typeof Report>;
 export interface Condition {
   /** Whether the site's certificate is valid. A node without a site needs none. */
   readonly hasCertificate: boolean;
+  /** A disk that hangs is slow first. keepalived needs seconds to act, so it must hear of that early. */
+  readonly isDiskSlow: boolean;
   /** `Infinity` if unknown. */
   readonly freeBytes: number;
   readonly maxUploadBytes: number;
@@ -43,13 +45,22 @@ export interface FitnessParts {
   readonly nowMs: () => number;
 }
 
-/** The rank of a node that lacks nothing. A certificate counts for more than all space. */
-const TOP_RANK = 5;
+/** What each part adds to a rank. A certificate counts for more than the disk, and its speed for more than space. */
+const WORTH = { certificate: 6, promptDisk: 3, spaceForSome: 1, spaceForAny: 1 };
+const TOP_RANK = Object.values(WORTH).reduce((sum, worth) => sum + worth);
 
-function rankOf({ hasCertificate, freeBytes, maxUploadBytes }: Condition): number {
-  const hasSpaceForSome = freeBytes > LOG_RESERVE_BYTES;
-  const hasSpaceForAny = freeBytes >= LOG_RESERVE_BYTES + maxUploadBytes;
-  return 3 * Number(hasCertificate) + Number(hasSpaceForSome) + Number(hasSpaceForAny);
+function rankOf({ hasCertificate, isDiskSlow, freeBytes, maxUploadBytes }: Condition): number {
+  return (
+    WORTH.certificate * Number(hasCertificate) +
+    WORTH.promptDisk * Number(!isDiskSlow) +
+    WORTH.spaceForSome * Number(freeBytes > LOG_RESERVE_BYTES) +
+    WORTH.spaceForAny * Number(freeBytes >= LOG_RESERVE_BYTES + maxUploadBytes)
+  );
+}
+
+function lackOf({ hasCertificate, isDiskSlow }: Condition): string {
+  if (!hasCertificate) return 'no valid certificate';
+  return isDiskSlow ? 'a slow disk' : 'too little disk space for uploads';
 }
 
 export class Fitness {
@@ -90,7 +101,8 @@ export class Fitness {
     const { nowMs, others } = this.#parts;
     if (asker === 'keepalived') this.#checkedAtMs = nowMs();
 
-    const condition = this.#parts.condition();
+    // A proxy acts on one failed check, and one slow write is no reason to move its users.
+    const condition = { ...this.#parts.condition(), ...(asker === 'proxy' && { isDiskSlow: false }) };
     const rank = rankOf(condition);
     if (rank === TOP_RANK) return null;
 
@@ -102,8 +114,7 @@ export class Fitness {
     });
     if (better === undefined) return null;
 
-    const lack = condition.hasCertificate ? 'too little disk space for uploads' : 'no valid certificate';
-    return `this node has ${lack}, and ${better} is better off`;
+    return `this node has ${lackOf(condition)}, and ${better} is better off`;
   }
 
   #askPeers(): Promise<void> {

@@ -9,6 +9,7 @@ const MAX_UPLOAD_BYTES = 25 * MIB;
 
 interface Machine {
   hasCertificate: boolean;
+  isDiskSlow: boolean;
   spareMB: number;
   isReady: boolean;
   runsKeepalived: boolean;
@@ -17,6 +18,7 @@ interface Machine {
 
 const SOUND: Machine = {
   hasCertificate: true,
+  isDiskSlow: false,
   spareMB: 900,
   isReady: true,
   runsKeepalived: true,
@@ -31,6 +33,7 @@ function clusterOf(machines: readonly Machine[]) {
       new Fitness({
         condition: () => ({
           hasCertificate: machine.hasCertificate,
+          isDiskSlow: machine.isDiskSlow,
           freeBytes: LOG_RESERVE_BYTES + machine.spareMB * MIB,
           maxUploadBytes: MAX_UPLOAD_BYTES,
         }),
@@ -62,6 +65,7 @@ function clusterOf(machines: readonly Machine[]) {
 
 const machine = fc.record<Machine>({
   hasCertificate: fc.boolean(),
+  isDiskSlow: fc.boolean(),
   spareMB: fc.constantFrom(-145, 0, 3, 25, 900),
   isReady: fc.boolean(),
   runsKeepalived: fc.boolean(),
@@ -69,8 +73,8 @@ const machine = fc.record<Machine>({
 });
 
 /** What a user gets from a machine, with the more important part first. */
-const serviceOf = ({ hasCertificate, spareMB }: Machine): string =>
-  [hasCertificate, spareMB >= 25, spareMB > 0].map(Number).join('');
+const serviceOf = ({ hasCertificate, isDiskSlow, spareMB }: Machine): string =>
+  [hasCertificate, !isDiskSlow, spareMB >= 25, spareMB > 0].map(Number).join('');
 
 describe('the fitness of nodes', () => {
   it('leaves the address to exactly the best machines that can take it, whatever came before', async () => {
@@ -100,6 +104,11 @@ describe('the fitness of nodes', () => {
       'this node has too little disk space for uploads, and n2 is better off',
     );
     expect(await nodes[1]!.reasonToStepBack('proxy')).toBeNull();
+  });
+
+  it('keeps a proxy on a node whose disk is only slow', async () => {
+    const { nodes } = clusterOf([{ ...SOUND, isDiskSlow: true }, SOUND]);
+    expect(await nodes[0]!.reasonToStepBack('proxy')).toBeNull();
   });
 
   it.each(['refuses', 'silent'] as const)(
