@@ -232,6 +232,13 @@ export class ClientShell {
     this.#handle({ kind: 'nodes', nodes });
   }
 
+  /** Connects to the next node. With only one address, a proxy may choose another node behind it. */
+  leaveNode(): void {
+    const [next] = this.#machine.nodesInTurn;
+    if (this.#connection === null || next === undefined) return;
+    this.#handle({ kind: 'silent', attempt: this.#connection.attempt, next });
+  }
+
   /** Pauses or resumes the beats of a client that has the option `beats`. */
   setBeats(beats: 'on' | 'off'): void {
     this.#beats = beats;

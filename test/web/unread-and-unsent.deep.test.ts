@@ -263,16 +263,17 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     await untilStored('the report');
   });
 
-  it('leads to a file of a closed thread that failed twice, also on a phone', async () => {
-    let uploads = 0;
-    await page.route('**/files?*', (route) => ((uploads += 1) <= 2 ? route.abort() : route.continue()));
+  it('leads to a file of a closed thread that keeps failing, also on a phone', async () => {
+    let isBroken = true;
+    await page.route('**/files?*', (route) => (isBroken ? route.abort() : route.continue()));
     await clickTool(page.locator('.message', { hasText: 'first' }), 'Reply');
     await page.getByRole('textbox', { name: 'Your reply' }).waitFor();
     await attach('log.zip');
     await page.getByRole('textbox', { name: 'Your reply' }).press('Enter');
     await ben.openConversation(devName);
     await rowOf(room).getByTitle('Not sent', { exact: true }).waitFor();
-    expect([uploads, await asksBeforeClosing()]).toEqual([2, true]);
+    expect(await asksBeforeClosing()).toBe(true);
+    isBroken = false;
 
     await page.setViewportSize({ width: 390, height: 700 });
     await page.getByRole('link', { name: 'All conversations, Not sent' }).click();

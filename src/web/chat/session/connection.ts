@@ -50,7 +50,14 @@ export const connectWeb: ClientPlatform['connect'] = (node, listener, purpose) =
   const url = known?.url ?? location.origin;
   if (purpose === 'probe') return new WebSocketConnection(url, listener);
 
+  let hasOpened = false;
+  const ended: ConnectionListener['ended'] = (why) => {
+    if (hasOpened) resets += 1;
+    listener.ended(why);
+  };
+
   const opened = (): void => {
+    hasOpened = true;
     listener.opened();
 
     if (silentUrl !== null) silences.set(silentUrl, silencesOf(silentUrl) + 1);
@@ -58,7 +65,7 @@ export const connectWeb: ClientPlatform['connect'] = (node, listener, purpose) =
     silentUrl = null;
     connectionCount.change((times) => times + 1);
   };
-  return new WebSocketConnection(url, { ...listener, opened });
+  return new WebSocketConnection(url, { ...listener, opened, ended });
 };
 
 /** A node's address for the client library, and the URL of its web pages. */
@@ -96,6 +103,11 @@ const NOT_REACHED = 'the connection ended';
 
 /** Counts the connections that have been opened. */
 export const connectionCount = new Store(0);
+
+let resets = 0;
+
+/** Counts the connections that the other side has ended. A link that is only slow does not do that. */
+export const resetCount = (): number => resets;
 
 /** The URL that the page has left because it went silent or was cut off, until the next connection opens. */
 let silentUrl: string | null = null;

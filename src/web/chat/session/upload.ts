@@ -4,7 +4,7 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import { firstNodeUrl, nodesInOrder } from '../../shared/connections/site-nodes.ts';
 import { say } from '../i18n/say.ts';
 import { refusalSentence } from '../model/conversation.ts';
-import { connectionCount, silencesOf } from './connection.ts';
+import { connectionCount, resetCount, silencesOf } from './connection.ts';
 
 /**
  * A failed upload, with a message for the user. `isFinal` means that no other node would accept the file
@@ -20,7 +20,7 @@ class UploadFailure extends Error {
 }
 
 /** An upload that ended with its connection. */
-export class BrokenUpload extends UploadFailure {
+class BrokenUpload extends UploadFailure {
   constructor() {
     super(say('connectionLost'), false);
   }
@@ -46,13 +46,47 @@ const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'up
 interface Uploader {
   readonly explain: (refusal: string) => string;
   readonly request: (line: string) => Promise<ClientReply>;
+  readonly leaveNode: () => void;
 }
 
+/** Part of a refusal that only concerns the page's node. The chat's own limits have the same code. */
+const NODE_IS_FULL = 'this node has no disk space';
+
 /** Requests an upload ticket, which is a signed token that permits one upload of this size. */
-export async function requestUploadTicket({ request, explain }: Uploader, bytes: number): Promise<string> {
-  const { code, text } = await request(`upload|${bytes}`);
-  if (code !== 'ok') throw new Error(explain(text));
-  return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
+export async function requestUploadTicket(uploader: Uploader, bytes: number): Promise<string> {
+  const { code, text } = await uploader.request(`upload|${bytes}`);
+  if (code === 'ok') return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
+  if (code !== 'full' || !text.includes(NODE_IS_FULL)) throw new Error(uploader.explain(text));
+
+  // Uploading to another node is not enough, because the node that posts a file needs a copy.
+  uploader.leaveNode();
+  throw new UploadFailure(say('uploadNoSpace'), false);
+}
+
+/** Within this time, the chat's address leaves a machine that cannot take uploads. */
+const RETRY_FOR_MS = 10_000;
+const RETRY_PAUSE_MS = 1_000;
+
+/**
+ * Repeats an upload that another node may accept, until a failover would be over. The first retry needs no
+ * pause, because its request for a ticket waits until a broken link is back.
+ * @param mayRetry is asked after each such failure.
+ */
+export async function withRetries(
+  attempt: () => Promise<string>,
+  mayRetry: () => Promise<boolean> | boolean = () => true,
+): Promise<string> {
+  let endMs = Infinity;
+  for (let pauseMs = 0; ; pauseMs = RETRY_PAUSE_MS) {
+    try {
+      return await attempt();
+    } catch (error) {
+      endMs = Math.min(endMs, performance.now() + RETRY_FOR_MS);
+      const isTemporary = error instanceof UploadFailure && !error.isFinal;
+      if (!isTemporary || performance.now() >= endMs || !(await mayRetry())) throw error;
+    }
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
 }
 
 const SMALL_FILE_TIMEOUT_MS = 60_000;
@@ -64,10 +98,7 @@ export function uploadFile(session: Uploader, content: Blob, name: string): Prom
       onPart: () => undefined,
       signal: AbortSignal.timeout(SMALL_FILE_TIMEOUT_MS),
     });
-  return attempt().catch((error: unknown) => {
-    if (error instanceof BrokenUpload) return attempt();
-    throw error;
-  });
+  return withRetries(attempt);
 }
 
 /** Uploads a file to the first node that accepts it. Resolves with its ID. */
@@ -184,9 +215,14 @@ function whenStalled(request: XMLHttpRequest, site: string, onStall: () => void)
   onProgress();
   request.upload.addEventListener('progress', onProgress);
 
+  // A machine that takes over the address resets the page's connection, often before a silence is noticed.
+  // An upload that only waits for its response sends nothing, and so gets no reset of its own.
+  const resetsBefore = resetCount();
   const stopListening = connectionCount.listen(() => {
-    if (!hasGoneSilent()) limitTo(STALL_MS.afterReconnection);
-    else limitTo(site === firstNodeUrl() ? STALL_MS.afterSilence : 0);
+    const isPagesAddress = site === firstNodeUrl();
+    if (hasGoneSilent()) limitTo(isPagesAddress ? STALL_MS.afterSilence : 0);
+    else if (isPagesAddress && resetCount() > resetsBefore) limitTo(STALL_MS.afterSilence);
+    else limitTo(STALL_MS.afterReconnection);
   });
   request.addEventListener('loadend', () => {
     limitTo(null);

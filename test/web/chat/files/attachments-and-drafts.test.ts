@@ -48,6 +48,7 @@ class FakeComposer {
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
       },
       explain: refusalSentence,
+      leaveNode: () => undefined,
       drafts: () => this.drafts,
     },
     {
