@@ -23,17 +23,24 @@ export interface NginxAddresses {
 
 /**
  * Returns an `nginx.conf` around the example in docs/guides/reverse-proxy.md. Only the example's addresses
- * and certificate are replaced; the test certificate names `localhost`. nginx writes only to `folder`.
+ * and certificate are replaced; the default certificate names `localhost`. nginx writes only to `folder`.
  */
-export function documentedNginxConfig(folder: string, { http, https, node }: NginxAddresses): string {
+export function documentedNginxConfig(
+  folder: string,
+  { http, https, node }: NginxAddresses,
+  { certFile, keyFile } = {
+    certFile: certificateFile('first.pem'),
+    keyFile: certificateFile('first.key.pem'),
+  },
+): string {
   let example = fromProxyGuide(/```nginx\n(.*?)```/s);
   const replacements: readonly (readonly [RegExp, string])[] = [
     ...(node === undefined ? [] : [[/(?: +server 192\..*;\n)+/g, `server ${node};\n`] as const]),
     [/\/var\/log\/nginx/, folder],
     [/listen 80\b/, `listen ${http}`],
     [/listen 443\b/, `listen ${https}`],
-    [/\S+\/fullchain\.pem/, certificateFile('first.pem')],
-    [/\S+\/privkey\.pem/, certificateFile('first.key.pem')],
+    [/\S+\/fullchain\.pem/, certFile],
+    [/\S+\/privkey\.pem/, keyFile],
   ];
   for (const [pattern, text] of replacements) {
     if (!pattern.test(example)) throw new Error(`The nginx example has no match for ${pattern}.`);

@@ -28,32 +28,45 @@ const ISSUER_URL = extension(
   sequence(objectId('2b06010505073002'), der(0x86, 'http://authority.test/issuer.der')),
 );
 
+/** The basic constraint "CA: true". */
+const IS_AUTHORITY = extension('551d13', der(0x01, Buffer.of(0xff)));
+
 interface CertificateOptions {
   /** A host name, or an IPv4 address. */
   readonly name: string;
   readonly startsAtMs: number;
   readonly endsAtMs: number;
   /** The default is a self-signed certificate. An issuer's own certificate is not included. */
-  readonly issuer?: 'public' | 'private';
+  readonly issuer?: 'public' | 'private' | { readonly name: string; readonly key: string };
+  /** Whether it can be the `issuer` of others. */
+  readonly isAuthority?: true;
 }
 
 /** Returns the certificate and its key as PEM, and both in one text. */
-export function issueCertificate({ name, startsAtMs, endsAtMs, issuer }: CertificateOptions) {
+export function issueCertificate({ name, startsAtMs, endsAtMs, issuer, isAuthority }: CertificateOptions) {
   const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const keys = newKeys();
+  const signer =
+    typeof issuer === 'string'
+      ? { name: 'Unknown Issuer', key: newKeys().privateKey }
+      : (issuer ?? { name, key: keys.privateKey });
+  const extensions = [
+    isAuthority ? IS_AUTHORITY : alternativeName(name),
+    ...(issuer === 'public' ? [ISSUER_URL] : []),
+  ];
 
   const [version, serialNumber] = [der(0xa0, integer(2)), integer(1)];
   const body = sequence(
     version,
     serialNumber,
     ECDSA_WITH_SHA256,
-    commonName(issuer === undefined ? name : 'Unknown Issuer'),
+    commonName(signer.name),
     sequence(time(startsAtMs), time(endsAtMs)),
     commonName(name),
     keys.publicKey.export({ type: 'spki', format: 'der' }),
-    der(0xa3, sequence(alternativeName(name), ...(issuer === 'public' ? [ISSUER_URL] : []))),
+    der(0xa3, sequence(...extensions)),
   );
-  const signature = sign('sha256', body, (issuer === undefined ? keys : newKeys()).privateKey);
+  const signature = sign('sha256', body, signer.key);
 
   const cert = String(
     new X509Certificate(sequence(body, ECDSA_WITH_SHA256, der(0x03, Buffer.of(0), signature))),

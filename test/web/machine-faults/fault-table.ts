@@ -23,6 +23,8 @@
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext } from 'vitest';
 import { until, within } from '../../support/until.ts';
 import { typeInto } from '../typing.ts';
+import type { Bot } from './bot.ts';
+import { faultsOf, SILENT, type Fault } from './faults.ts';
 import type { Machine } from './machine.ts';
 import type { OfficePage } from './office-page.ts';
 import type { SetUp } from './set-ups.ts';
@@ -30,37 +32,6 @@ import { Site } from './site.ts';
 
 /** The guide promises this time, so it is the one limit in milliseconds. */
 const PROMISED_MS = 10_000;
-const PEER_PORT = 7001;
-
-export interface Fault {
-  readonly name: string;
-  /** Starts the fault. Returns the steps that end it. */
-  readonly begin: (site: Site, machine: Machine) => readonly (() => void)[];
-}
-
-export const SILENT: Fault = { name: 'is silent', begin: ({ network }, { host }) => [network.silence(host)] };
-
-export const CUT_OFF: Fault = {
-  name: 'is cut off from its peers',
-  begin: (site, machine) =>
-    site
-      .othersThan(machine)
-      .flatMap((peer) => [
-        machine.host.drop(`--source ${peer.address}`),
-        peer.host.drop(`--source ${machine.address}`),
-      ]),
-};
-
-const FAULTS: readonly Fault[] = [
-  SILENT,
-  CUT_OFF,
-  {
-    // Its own connections to the peers still work, as behind a firewall with a wrong rule.
-    name: 'has its peer port blocked',
-    begin: (_site, { host }) => [host.drop(`--protocol tcp --destination-port ${PEER_PORT}`)],
-  },
-  { name: 'has a frozen node', begin: (_site, machine) => [machine.freezeNode()] },
-];
 
 let textCount = 0;
 const newText = (kind: string): string => `${kind} ${++textCount}`;
@@ -80,17 +51,41 @@ export class Deadline {
   }
 }
 
-/** Sends a text from the writer's page. Returns the seconds after which each page shows it as stored. */
-export async function expectMessage({ writer, reader }: Site, deadline: Deadline) {
+/**
+ * Sends a text from the writer's page. With a floating address, a file follows, and bots take part if they
+ * use that address too. Returns the seconds after which each has arrived.
+ */
+export async function expectMessage(site: Site, deadline: Deadline) {
+  const { writer, reader } = site;
   const text = newText('text');
   const shows = (page: OfficePage) => async () => (await page.countOf(text)) === 1;
-  await Promise.all([writer.send(text), reader.scrollToEnd()]);
+  const typed = Promise.all([writer.send(text), reader.scrollToEnd()]);
 
-  const [sent, read] = await Promise.all([
-    deadline.meet('the writer has sent', shows(writer)),
-    deadline.meet('the reader has received', shows(reader)),
+  const [sent, read, upload, bots] = await Promise.all([
+    typed.then(() => deadline.meet('the writer has sent', shows(writer))),
+    typed.then(() => deadline.meet('the reader has received', shows(reader))),
+    site.hasFloatingAddress ? typed.then(() => expectUpload(site, deadline)) : undefined,
+    site.setUp === 'built-in' ? expectBots(site, text, deadline) : undefined,
   ]);
-  return { sent, read };
+  return { sent, read, upload, bots };
+}
+
+async function expectUpload({ writer, reader }: Site, deadline: Deadline): Promise<number> {
+  const name = `file-${++textCount}.zip`;
+  await writer.upload(name);
+  return deadline.meet('the reader has the file', async () => (await reader.countOfFile(name)) === 1);
+}
+
+/** One bot sends a message, and both receive the writer's text. */
+function expectBots({ bot, readingBot }: Site, text: string, deadline: Deadline): Promise<number> {
+  let hasSent = false;
+  void bot.send('#alerts', newText('bot')).then(
+    () => (hasSent = true),
+    () => undefined,
+  );
+
+  const hasReceived = ({ received }: Bot): boolean => received.filter((it) => it === text).length === 1;
+  return deadline.meet('the bots are served', () => hasSent && [bot, readingBot].every(hasReceived));
 }
 
 /** Posts to the webhook once. The post must succeed, and reach both pages. */
@@ -106,21 +101,25 @@ export async function expectPost(site: Site): Promise<void> {
  * Checks the promise for a fault that has just begun, and returns the times of a message. A fault can take
  * seconds to move the floating address, so a second message follows once the address has settled.
  */
-async function expectFailover(site: Site, faulty: Machine) {
+async function expectFailover(site: Site, faulty: Machine, fault?: Fault) {
   const deadline = new Deadline();
-  const first = await expectMessage(site, deadline);
-  if (site.setUp !== 'keepalived') {
-    await expectPost(site);
-    return first;
-  }
+  const mayKeepAddress = site.setUp === 'keepalived' && fault?.isHiddenByProxy === true;
 
-  await deadline.meet('only a sound machine has the address', async () => {
-    const hasGivenUp = faulty.vrrpStates.at(-1) === 'FAULT';
-    return hasGivenUp && site.holders.length === 1 && !faulty.hasFloatingAddress;
-  });
-  const settled = await expectMessage(site, deadline);
+  const expectSettled = async (): Promise<number> => {
+    await deadline.meet('only a sound machine has the address', async () => {
+      const hasGivenUp = faulty.vrrpStates.at(-1) === 'FAULT';
+      return hasGivenUp && site.holders.length === 1 && !faulty.hasFloatingAddress;
+    });
+    const { read, upload = 0, bots = 0 } = await expectMessage(site, deadline);
+    return Math.max(read, upload, bots);
+  };
+
+  const [first, settled] = await Promise.all([
+    expectMessage(site, deadline),
+    site.hasFloatingAddress && !mayKeepAddress ? expectSettled() : undefined,
+  ]);
   await expectPost(site);
-  return { ...first, settled: settled.read };
+  return { ...first, settled };
 }
 
 /** Checks the promise for a fault that has just ended, and again once the machine is back in service. */
@@ -129,7 +128,7 @@ async function expectRecovery(site: Site, healed: Machine): Promise<void> {
   await expectPost(site);
 
   await until(`${healed.id} is ready`, () => healed.isReady());
-  if (site.setUp === 'keepalived') await until('it stands by', () => healed.vrrpStates.at(-1) !== 'FAULT');
+  if (site.hasFloatingAddress) await until('it stands by', () => healed.vrrpStates.at(-1) !== 'FAULT');
   await expectMessage(site, new Deadline());
   await expectPost(site);
 }
@@ -168,12 +167,15 @@ class RiskyPosts {
   }
 }
 
+/** Returns the site of the running test. */
+type SiteGetter = (() => Site) & { readonly setUp: SetUp };
+
 /** Starts a site for the tests of the current `describe`. */
-export function useSite(setUp: SetUp): () => Site {
+export function useSite(setUp: SetUp): SiteGetter {
   let site: Site;
   beforeAll(() => (site = new Site(setUp)).start());
   afterAll(() => site.remove());
-  return () => site;
+  return Object.assign(() => site, { setUp });
 }
 
 /** Begins a fault. Returns a function that ends it, which also runs if the test fails before. */
@@ -187,10 +189,10 @@ export function begin(fault: Fault, site: Site, machine: Machine): () => void {
 /** Runs one row: the fault begins and ends. */
 export async function expectRow({ task }: TestContext, site: Site, fault: Fault, faulty: Machine) {
   const posts = new RiskyPosts(site);
-  await posts.start();
+  await (fault.prepare?.(site, faulty) ?? posts.start());
   const end = begin(fault, site, faulty);
   void posts.start();
-  Object.assign(task.meta, await expectFailover(site, faulty));
+  Object.assign(task.meta, await expectFailover(site, faulty, fault));
 
   end();
   await expectRecovery(site, faulty);
@@ -198,8 +200,8 @@ export async function expectRow({ task }: TestContext, site: Site, fault: Fault,
 }
 
 /** Adds a row for each fault that ends. The faulty machine's node is once the leader, and once a follower. */
-export function testFaults(getSite: () => Site, choose: (site: Site) => Machine): void {
-  const rows = FAULTS.flatMap((fault) =>
+export function testFaults(getSite: SiteGetter, choose: (site: Site) => Machine): void {
+  const rows = faultsOf(getSite.setUp).flatMap((fault) =>
     ['leader', 'follower'].map((role) => [role, fault.name, fault] as const),
   );
 
@@ -272,7 +274,7 @@ export function testElectionAndOutage(getSite: () => Site): void {
     await typeInto(writer.composer, draft);
     for (const page of site.pages) await page.banner.getByText(/will be sent/).waitFor();
     await until('nobody has the address', () => site.holders.length === 0);
-    if (site.setUp === 'keepalived') await reader.banner.getByText('No server can be reached').waitFor();
+    if (site.hasFloatingAddress) await reader.banner.getByText('No server can be reached').waitFor();
 
     for (const end of ends) end();
     await until('a majority is back', () => home.isReady());
@@ -301,7 +303,7 @@ function startLoad({ bot }: Site): () => Promise<number> {
 }
 
 /** Adds the whole table for the machine that serves the office. */
-export function testServingMachine(getSite: () => Site): void {
+export function testServingMachine(getSite: SiteGetter): void {
   testFaults(getSite, ({ home }) => home);
   testElectionAndOutage(getSite);
   testRemoval(getSite, ({ home }) => home);

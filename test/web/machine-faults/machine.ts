@@ -1,18 +1,24 @@
-/* One of the three machines in docs/guides/reverse-proxy.md, on a private network. */
+/* One of the machines in docs/guides/https.md and reverse-proxy.md, on a private network. */
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { BIN } from '../../support/command.ts';
 import { documentedNginxConfig, fromProxyGuide } from '../../support/documented-nginx.ts';
-import type { Host, PrivateNetwork } from '../../support/private-network.ts';
+import type { Host } from '../../support/private-network.ts';
 import { until } from '../../support/until.ts';
+import type { CertificateFiles } from './certificates.ts';
+import type { Site } from './site.ts';
 
 /** The address of the chat's name: the floating address, or that of a proxy on a machine of its own. */
 export const PROXY_ADDRESS = '192.0.2.10';
-export const ADDRESSES = ['192.0.2.11', '192.0.2.12', '192.0.2.13'];
+const addressOf = (index: number): string => `192.0.2.${11 + index}`;
+/** The machines with which a cluster begins. */
+export const ADDRESSES = [0, 1, 2].map(addressOf);
+
+const BLOCKED_EXCHANGE = new URL('blocked-exchange.js', import.meta.url);
 
 /** As long as the guide's checks wait for a reply. */
 const CHECK_TIMEOUT_MS = 1_000;
@@ -31,9 +37,14 @@ function keepalivedConfig(index: number): string {
     .replaceAll(/192\.0\.2\.\d+/g, (address) => swapped[address] ?? address);
 }
 
+function writeNginxConfig(folder: string, certificate: CertificateFiles): void {
+  const config = documentedNginxConfig(folder, { http: '80', https: '443' }, certificate);
+  writeFileSync(`${folder}/nginx.conf`, config);
+}
+
 /** Starts nginx with the guide's file. It writes only to `folder`. */
-export function startNginx(host: Host, folder: string): ChildProcess {
-  writeFileSync(`${folder}/nginx.conf`, documentedNginxConfig(folder, { http: '80', https: '443' }));
+export function startNginx(host: Host, folder: string, certificate: CertificateFiles): ChildProcess {
+  writeNginxConfig(folder, certificate);
   return host.start(['nginx', '-p', folder, '-c', 'nginx.conf', '-g', 'worker_processes 2;']);
 }
 
@@ -43,24 +54,31 @@ export class Machine {
   readonly index: number;
   readonly id: string;
   readonly address: string;
+  readonly #site: Site;
   readonly #folder: string;
   readonly #node: ChildProcess;
   #nginx: ChildProcess | undefined;
   #keepalived: ChildProcess | undefined;
 
-  private constructor(host: Host, index: number, clusterFolder: string) {
+  private constructor(host: Host, index: number, site: Site) {
     this.host = host;
     this.index = index;
     this.id = `n${index + 1}`;
-    this.address = ADDRESSES[index]!;
-    this.#folder = mkdtempSync(join(clusterFolder, 'boot-'));
+    this.address = addressOf(index);
+    this.#site = site;
+    this.#folder = mkdtempSync(join(site.folder, 'boot-'));
 
-    const config = join(clusterFolder, 'cluster.config.json');
-    this.#node = host.start([process.execPath, BIN, 'node', this.id, '--config', config]);
+    const { variables } = site.disks;
+    this.#node = host.start([process.execPath, BIN, 'node', this.id, '--config', site.configFile], {
+      ...process.env,
+      ...variables,
+      NODE_OPTIONS: `${variables['NODE_OPTIONS']} --import=${BLOCKED_EXCHANGE.href}`,
+      BLOCKED_EXCHANGES: site.folder,
+    });
   }
 
-  static async boot(network: PrivateNetwork, index: number, clusterFolder: string): Promise<Machine> {
-    return new Machine(await network.add(ADDRESSES[index]!), index, clusterFolder);
+  static async boot(site: Site, index: number): Promise<Machine> {
+    return new Machine(await site.network.add(addressOf(index)), index, site);
   }
 
   get hasFloatingAddress(): boolean {
@@ -70,6 +88,12 @@ export class Machine {
   /** The states that keepalived has entered so far, such as `BACKUP`, `MASTER` and `FAULT`. */
   get vrrpStates(): readonly string[] {
     return [...this.host.output.matchAll(/Entering (\w+) STATE/g)].map(([, state = '']) => state);
+  }
+
+  /** The other machines in keepalived's file. */
+  get vrrpPeers(): readonly string[] {
+    const text = readFileSync(`${this.#folder}/keepalived.conf`, 'utf8');
+    return /unicast_peer \{(.*?)\}/s.exec(text)?.[1]?.trim().split(/\s+/) ?? [];
   }
 
   /** Whether `/readyz` returns 200 in time, when the machine asks its own node. */
@@ -86,12 +110,29 @@ export class Machine {
 
   /** Freezes the node's process. Returns a function that resumes it. */
   freezeNode(): () => void {
-    this.host.signal(this.#node, 'SIGSTOP');
-    return () => this.host.signal(this.#node, 'SIGCONT');
+    return this.#freeze(this.#node);
+  }
+
+  /** Sets whether the node can exchange certificates with its peers. */
+  setExchange(state: 'blocked' | 'open'): void {
+    const mark = join(this.#site.folder, `${this.id}.blocked`);
+    if (state === 'blocked') writeFileSync(mark, '');
+    else rmSync(mark);
   }
 
   startNginx(): void {
-    this.#nginx = startNginx(this.host, this.#folder);
+    this.#nginx = startNginx(this.host, this.#folder, this.#site.certificates.valid);
+  }
+
+  /** Gives nginx another certificate. Open connections stay. */
+  reloadNginx(certificate: CertificateFiles): void {
+    writeNginxConfig(this.#folder, certificate);
+    this.#nginx!.kill('SIGHUP');
+  }
+
+  /** Freezes nginx and its workers. Returns a function that resumes them. */
+  freezeNginx(): () => void {
+    return this.#freeze(this.#nginx!);
   }
 
   killNginx(): Promise<void> {
@@ -100,6 +141,24 @@ export class Machine {
 
   /** Starts keepalived, and waits until the machine could take the floating address. */
   async startKeepalived(): Promise<void> {
+    const earlierStates = this.vrrpStates.length;
+    this.#keepalived =
+      this.#site.setUp === 'built-in' ? this.#startAddressUnit() : this.#startWithGuideFile();
+    await until('keepalived runs', () => this.vrrpStates.slice(earlierStates).includes('BACKUP'));
+  }
+
+  /** Stops keepalived cleanly, so that it gives up the floating address. */
+  stopKeepalived(): Promise<void> {
+    return this.host.kill(this.#keepalived!, 'SIGTERM');
+  }
+
+  /** Runs the command of deploy/conclave-address@.service. */
+  #startAddressUnit(): ChildProcess {
+    const options = ['--folder', this.#folder, '--config', this.#site.configFile];
+    return this.host.start([process.execPath, BIN, 'address', PROXY_ADDRESS, ...options]);
+  }
+
+  #startWithGuideFile(): ChildProcess {
     const folder = this.#folder;
     writeFileSync(`${folder}/keepalived.conf`, keepalivedConfig(this.index));
     const files = [
@@ -108,14 +167,13 @@ export class Machine {
       `--vrrp_pid=${folder}/vrrp.pid`,
     ];
 
-    const earlierStates = this.vrrpStates.length;
     const flags = ['--dont-fork', '--vrrp', '--log-console', '--no-syslog'];
-    this.#keepalived = this.host.start(['keepalived', ...flags, ...files]);
-    await until('keepalived runs', () => this.vrrpStates.slice(earlierStates).includes('BACKUP'));
+    const env = { ...process.env, CURL_CA_BUNDLE: this.#site.certificates.authorityFile };
+    return this.host.start(['keepalived', ...flags, ...files], env);
   }
 
-  /** Stops keepalived cleanly, so that it gives up the floating address. */
-  stopKeepalived(): Promise<void> {
-    return this.host.kill(this.#keepalived!, 'SIGTERM');
+  #freeze(program: ChildProcess): () => void {
+    this.host.signal(program, 'SIGSTOP');
+    return () => this.host.signal(program, 'SIGCONT');
   }
 }

@@ -1,21 +1,27 @@
 /* The chat page in a Chromium that runs on a host of a private network. */
 
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { vi } from 'vitest';
+import { SerialQueue } from '../../../src/uploads/serial-queue.ts';
 import type { Host } from '../../support/private-network.ts';
 import { until } from '../../support/until.ts';
 import { findChromium, startChromium } from '../browsers/installed-browsers.ts';
 import { typeInto } from '../typing.ts';
+import { HOST_NAME } from './certificates.ts';
 import { PROXY_ADDRESS } from './machine.ts';
-import { HOST_NAME } from './set-ups.ts';
 
 export const PASSWORD = 'plum harbour 7';
 
-/** Starts Chromium on this host, through a script in `folder` that comes first on the PATH. */
-export async function startChromiumOn(host: Host, folder: string): Promise<Browser> {
-  const flags = `--ignore-certificate-errors '--host-resolver-rules=MAP ${HOST_NAME} ${PROXY_ADDRESS}'`;
+/**
+ * Starts Chromium on this host, through a script in `folder` that comes first on the PATH.
+ * @param keyHash identifies the only certificate that Chromium accepts. With null, it accepts any.
+ */
+export async function startChromiumOn(host: Host, folder: string, keyHash: string | null): Promise<Browser> {
+  const trust = `--ignore-certificate-errors${keyHash === null ? '' : `-spki-list=${keyHash}`}`;
+  const flags = `${trust} '--host-resolver-rules=MAP ${HOST_NAME} ${PROXY_ADDRESS}'`;
   const script = `#!/bin/sh\nexec nsenter --net --target=${host.pid} '${findChromium()}' "$@" ${flags}\n`;
   writeFileSync(join(folder, 'chromium'), script, { mode: 0o755 });
 
@@ -30,6 +36,8 @@ export class OfficePage {
   node = '';
   /** How many WebSockets the page has opened, including its probes. */
   socketCount = 0;
+  /** The user does one thing at a time. */
+  readonly #hands = new SerialQueue();
 
   private constructor(page: Page) {
     this.page = page;
@@ -74,9 +82,25 @@ export class OfficePage {
     await this.page.evaluate(() => document.querySelector<HTMLElement>('.to-end')?.click());
   }
 
-  async send(text: string): Promise<void> {
-    await typeInto(this.composer, text);
-    await this.page.keyboard.press('Enter');
+  send(text: string): Promise<void> {
+    return this.#hands.run(async () => {
+      await typeInto(this.composer, text);
+      await this.page.keyboard.press('Enter');
+    });
+  }
+
+  /** Sends a small file, without a caption. */
+  upload(name: string): Promise<void> {
+    const file = { name, mimeType: 'application/zip', buffer: randomBytes(200_000) };
+    return this.#hands.run(async () => {
+      await this.page.locator('.composer [type=file]').first().setInputFiles(file);
+      await this.composer.press('Enter');
+    });
+  }
+
+  /** How many stored messages have a file of this name. */
+  countOfFile(name: string): Promise<number> {
+    return this.page.locator(`.message[data-id]:not(:has(.sending)) a[href*="/${name}"]`).count();
   }
 
   /** How often the page shows this text as a message that the cluster has stored. */

@@ -1,15 +1,15 @@
-/* The ways in which users reach three machines, each with the files of docs/guides/reverse-proxy.md. */
+/* The ways in which users reach three machines, each with the files of its guide. */
 
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { environmentIn, PROXIES } from '../../end-to-end/documented-proxies.ts';
 import { fromProxyGuide } from '../../support/documented-nginx.ts';
 import type { Host, PrivateNetwork } from '../../support/private-network.ts';
+import type { CertificateFiles } from './certificates.ts';
 import { PROXY_ADDRESS, startNginx } from './machine.ts';
 
-export type SetUp = 'no proxy' | 'keepalived' | 'nginx' | 'caddy' | 'haproxy';
-
-export const HOST_NAME = 'chat.example.com';
+/** `built-in` is docs/guides/https.md. `keepalived` has nginx on each machine, and a floating address too. */
+export type SetUp = 'no proxy' | 'built-in' | 'keepalived' | 'nginx' | 'caddy' | 'haproxy';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -24,11 +24,12 @@ export async function startProxyMachine(
   network: PrivateNetwork,
   name: 'nginx' | 'caddy' | 'haproxy',
   clusterFolder: string,
+  certificate: CertificateFiles,
 ): Promise<Host> {
   const host = await network.add(PROXY_ADDRESS);
   const folder = mkdtempSync(join(clusterFolder, 'proxy-'));
   if (name === 'nginx') {
-    startNginx(host, folder);
+    startNginx(host, folder, certificate);
     return host;
   }
 

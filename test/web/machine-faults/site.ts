@@ -5,19 +5,22 @@
 
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request, type IncomingMessage, type RequestOptions } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { promisify } from 'node:util';
+import { withSite } from '../../../src/cli/https/site-edit.ts';
 import { BIN, Command } from '../../support/command.ts';
+import { FaultyDisks } from '../../support/faulty-disks.ts';
 import { hasNamespaces, PrivateNetwork, type Host } from '../../support/private-network.ts';
 import { until } from '../../support/until.ts';
-import { connectBot, type Bot } from './bot.ts';
+import { connectBot, connectTlsBot, type Bot } from './bot.ts';
+import { Certificates, HOST_NAME, type CertificateFiles } from './certificates.ts';
 import { ADDRESSES, Machine, PROXY_ADDRESS } from './machine.ts';
 import { OfficePage, PASSWORD, startChromiumOn } from './office-page.ts';
-import { HOST_NAME, settingsOf, startProxyMachine, type SetUp } from './set-ups.ts';
+import { settingsOf, startProxyMachine, type SetUp } from './set-ups.ts';
 
 const PROGRAMS = ['iptables', 'curl', 'keepalived', 'nginx', 'caddy', 'haproxy'];
 
@@ -33,14 +36,19 @@ export class Site {
   machines: Machine[] = [];
   writer!: OfficePage;
   reader!: OfficePage;
-  /** A member of both rooms, on the operator's host. */
+  /** A member of both rooms. With built-in HTTPS, it is in the office, and otherwise on the operator's host. */
   bot!: Bot;
-  readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-site-'));
-  readonly #cleanups: (() => unknown)[] = [() => rmSync(this.#folder, { recursive: true, force: true })];
+  /** A bot beside it that only reads #ops, and so has no command that would reveal a fault. */
+  readingBot!: Bot;
+  operator!: Host;
+  readonly certificates = new Certificates();
+  readonly folder = mkdtempSync(join(tmpdir(), 'conclave-site-'));
+  readonly configFile = join(this.folder, 'cluster.config.json');
+  readonly disks = new FaultyDisks(this.folder);
+  readonly #cleanups: (() => unknown)[] = [() => rmSync(this.folder, { recursive: true, force: true })];
   readonly #hookPaths = new Map<Room, string>();
   #homeId = '';
   #office!: Host;
-  #operator!: Host;
 
   constructor(setUp: SetUp) {
     this.setUp = setUp;
@@ -49,6 +57,10 @@ export class Site {
   /** The machine whose node the office gets while all is well. */
   get home(): Machine {
     return this.machines.find(({ id }) => id === this.#homeId)!;
+  }
+
+  get hasFloatingAddress(): boolean {
+    return this.setUp === 'built-in' || this.setUp === 'keepalived';
   }
 
   get pages(): readonly OfficePage[] {
@@ -65,10 +77,12 @@ export class Site {
   }
 
   async start(): Promise<void> {
+    this.#cleanups.push(() => this.certificates.remove());
     await this.#startMachines();
     await this.#createRooms();
 
-    const browser = await startChromiumOn(this.#office, this.#folder);
+    const keyHash = this.hasFloatingAddress ? this.certificates.validKeyHash : null;
+    const browser = await startChromiumOn(this.#office, this.folder, keyHash);
     this.#cleanups.push(() => browser.close());
     const url = this.setUp === 'no proxy' ? `http://${ADDRESSES[0]}:8001` : `https://${HOST_NAME}`;
     this.writer = await OfficePage.signIn(browser, url, 'ann');
@@ -84,19 +98,20 @@ export class Site {
 
   /** Runs `conclave` on the operator's host, and returns its output. Rejects if it fails. */
   async conclave(...args: readonly string[]): Promise<string> {
-    const command = [process.execPath, BIN, ...args, '--config', join(this.#folder, 'cluster.config.json')];
-    const inNamespace = ['--net', `--target=${this.#operator.pid}`, ...command];
+    const command = [process.execPath, BIN, ...args, '--config', this.configFile];
+    const inNamespace = ['--net', `--target=${this.operator.pid}`, ...command];
     return (await promisify(execFile)('nsenter', inNamespace)).stdout;
+  }
+
+  async giveCertificate({ certFile, keyFile }: CertificateFiles): Promise<void> {
+    await this.conclave('https', '--cert', certFile, '--key', keyFile);
   }
 
   /** Starts the machine with this index, in place of an earlier one that has lost power. */
   async boot(index: number): Promise<Machine> {
-    const machine = await Machine.boot(this.network, index, this.#folder);
+    const machine = await Machine.boot(this, index);
     this.machines[index] = machine;
-    if (this.setUp === 'keepalived') {
-      machine.startNginx();
-      await machine.startKeepalived();
-    }
+    await this.#startServices(machine);
     return machine;
   }
 
@@ -104,7 +119,7 @@ export class Site {
   async arrange(leader: Machine): Promise<void> {
     for (const machine of this.machines) await until(`${machine.id} is ready`, () => machine.isReady());
     await until(`${leader.id} leads`, () => this.conclave('transfer', leader.id).catch(() => null));
-    if (this.setUp === 'keepalived') await this.giveAddressTo(this.home);
+    if (this.hasFloatingAddress) await this.giveAddressTo(this.home);
 
     await until('both pages are at home', async () => {
       const away = this.pages.filter(({ node }) => node !== this.home.id);
@@ -155,8 +170,8 @@ export class Site {
       return { host: address, port: 8001, agent: this.#office.agent({}) };
     }
 
-    // No test certificate has the chat's name.
-    const tls = { servername: HOST_NAME, rejectUnauthorized: false };
+    // Caddy and HAProxy have certificates of their own.
+    const tls = { ...this.certificates.clientOptions, rejectUnauthorized: this.hasFloatingAddress };
     return { host: PROXY_ADDRESS, port: 443, agent: this.#office.agent({ tls }) };
   }
 
@@ -165,24 +180,47 @@ export class Site {
     this.network = await PrivateNetwork.create();
     this.#cleanups.push(() => this.network.remove());
     this.#office = await this.network.add('192.0.2.100');
-    this.#operator = await this.network.add('192.0.2.101');
+    this.operator = await this.network.add('192.0.2.101');
 
-    await Command.run(['init', ...ADDRESSES], this.#folder);
-    await Promise.all(ADDRESSES.map((_, index) => this.boot(index)));
+    await Command.run(['init', ...ADDRESSES], this.folder);
+    if (setUp === 'built-in') {
+      const site = { name: HOST_NAME, address: PROXY_ADDRESS };
+      writeFileSync(this.configFile, withSite(readFileSync(this.configFile, 'utf8'), site));
+    }
+
+    this.machines = await Promise.all(ADDRESSES.map((_, index) => Machine.boot(this, index)));
     await until('all nodes vote', async () =>
       (await this.conclave('status').catch(String)).includes('can lose 1 more'),
     );
     await this.conclave('users', 'registration', 'open');
     if (setUp === 'no proxy') return;
 
-    await this.conclave(...settingsOf(setUp));
-    if (setUp !== 'keepalived') await startProxyMachine(this.network, setUp, this.#folder);
+    // keepalived's check of nginx fails until the nodes know their public URL.
+    if (setUp !== 'built-in') await this.conclave(...settingsOf(setUp));
+    await Promise.all(this.machines.map((machine) => this.#startServices(machine)));
+
+    if (setUp === 'built-in') await this.giveCertificate(this.certificates.valid);
+    else if (setUp !== 'keepalived')
+      await startProxyMachine(this.network, setUp, this.folder, this.certificates.valid);
+  }
+
+  async #startServices(machine: Machine): Promise<void> {
+    if (this.setUp === 'keepalived') machine.startNginx();
+    if (this.hasFloatingAddress) await machine.startKeepalived();
+  }
+
+  #connectBot(): Bot {
+    const bot =
+      this.setUp === 'built-in'
+        ? connectTlsBot(this.#office, this.certificates.clientOptions)
+        : connectBot(this.operator);
+    this.#cleanups.push(() => bot.close(0));
+    return bot;
   }
 
   async #createRooms(): Promise<void> {
-    const bot = connectBot(this.#operator);
+    const bot = this.#connectBot();
     this.bot = bot;
-    this.#cleanups.push(() => bot.close(0));
     await bot.createAccount('carol', PASSWORD);
     for (const room of ['#ops', '#alerts'] as const) {
       await bot.createRoom(room);
@@ -190,11 +228,15 @@ export class Site {
     }
 
     for (const name of ['ann', 'bob']) {
-      const user = connectBot(this.#operator);
+      const user = this.#connectBot();
       await user.createAccount(name, PASSWORD);
       await user.joinRoom('#ops');
       await user.close();
     }
+
+    this.readingBot = this.#connectBot();
+    await this.readingBot.createAccount('dave', PASSWORD);
+    await this.readingBot.joinRoom('#ops');
 
     // A proxy needs a moment to start, and to check the nodes.
     if (this.setUp === 'no proxy') return;

@@ -1,5 +1,5 @@
 /*
- * The table of faults (fault-table.ts) for a machine that runs nginx and keepalived, but serves nobody. The
+ * The table of faults (fault-table.ts) for a machine that runs keepalived, but serves nobody. The
  * other ways in which the floating address moves are here too.
  */
 
@@ -7,32 +7,37 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../../support/until.ts';
 import {
   begin,
-  CUT_OFF,
   Deadline,
   expectMessage,
   expectPost,
   expectRow,
-  SILENT,
   testFaults,
   testRemoval,
   useSite,
-  type Fault,
 } from './fault-table.ts';
+import { CUT_OFF, SILENT, type Fault } from './faults.ts';
 import type { Machine } from './machine.ts';
 import { canRunSites, type Site } from './site.ts';
 
 const spareOf = (site: Site): Machine => site.othersThan(site.home)[0]!;
 
-describe.runIf(canRunSites())('a spare machine with nginx and keepalived', () => {
-  const getSite = useSite('keepalived');
+describe.runIf(canRunSites()).for([
+  ['built-in HTTPS', 'built-in'],
+  ['nginx and keepalived', 'keepalived'],
+] as const)('a spare machine with %s', ([, setUp]) => {
+  const getSite = useSite(setUp);
+  const withNginx = it.runIf(setUp === 'keepalived');
   testFaults(getSite, spareOf);
 
-  it("serves the office while the pages' node is cut off, and another machine has the address", async (context) => {
-    const site = getSite();
-    await site.arrange(site.home);
-    await site.giveAddressTo(spareOf(site));
-    await expectRow(context, site, CUT_OFF, site.home);
-  });
+  withNginx(
+    "serves the office while the pages' node is cut off, and another machine has the address",
+    async (context) => {
+      const site = getSite();
+      await site.arrange(site.home);
+      await site.giveAddressTo(spareOf(site));
+      await expectRow(context, site, CUT_OFF, site.home);
+    },
+  );
 
   it('leads the office back to the holder after a short silence, in which two had the address', async () => {
     const site = getSite();
@@ -81,7 +86,7 @@ describe.runIf(canRunSites())('a spare machine with nginx and keepalived', () =>
     expect(await site.conclave('status')).not.toContain('httpProxies');
   });
 
-  it('takes the address when only nginx dies', async () => {
+  withNginx('takes the address when only nginx dies', async () => {
     const site = getSite();
     await site.arrange(site.home);
 
