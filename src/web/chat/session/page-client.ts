@@ -137,7 +137,7 @@ export class PageClient {
   }
 
   /** The client under the current ID. */
-  get shell(): Pick<ClientShell, 'start' | 'setNodes' | 'isRetrying' | 'roundTripMs'> {
+  get shell(): Pick<ClientShell, 'start' | 'setNodes' | 'isRetrying' | 'leaveNode' | 'roundTripMs'> {
     return this.#shell;
   }
 
