@@ -5,8 +5,8 @@
  *
  * The JSON report (`TEST_REPORT=FILE`) has each row's times in `meta`.
  *
- * Three machines, a proxy, and Chromium run in network namespaces. The deadline is the promise of
- * docs/guides/reverse-proxy.md, so these tests do measure time.
+ * The machines, any proxy, and Chromium run in network namespaces. The deadline is the promise of
+ * docs/guides/https.md and reverse-proxy.md, so these tests do measure time.
  *
  * These are the seconds until a message from one page shows on another. Each is the slower of a leader's
  * fault and a follower's, or a leader's removal. Chromium and all nodes shared two cores, at a load average
@@ -18,6 +18,24 @@
  *   one nginx                                4.8                5.3          2.8           2.2
  *   one Caddy                                5.1                4.7          6.4           1.6
  *   one HAProxy                              5.2                5.9          6.8           2.6
+ *
+ * With a floating address, a row also uploads a file, and repeats everything once the address has settled.
+ * With built-in HTTPS, bots take part over TLS. These are the seconds until all of that has arrived, in one
+ * run. The load average was 5 to 13 with built-in HTTPS, and 11 to 23 with nginx.
+ *
+ *   fault                    built-in HTTPS  nginx and keepalived
+ *   silent                              3.6                   6.0
+ *   cut off from its peers              6.0                   9.9
+ *   peer port blocked                   6.4               over 10
+ *   node frozen                         6.3               over 10
+ *   node removed                        5.3                   5.0
+ *   certificate expired                 5.1                   9.9
+ *   disk hung                           6.7                     -
+ *   nginx hung                            -                   9.0
+ *   disk nearly full                    6.0                   1.7
+ *
+ * At a load of 10 to 12, nginx's two misses took 5.0 and 6.2. Above a load of about 15, any slow row can
+ * miss the deadline. A hung nginx has the least margin, because it never took less than 8.
  */
 
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext } from 'vitest';
