@@ -45,7 +45,7 @@ export interface FitnessParts {
   readonly nowMs: () => number;
 }
 
-/** What each part adds to a rank. A certificate counts for more than the disk, and its speed for more than space. */
+/** What each part adds to a rank. A certificate counts most, and then the speed of the disk. */
 const WORTH = { certificate: 6, promptDisk: 3, spaceForSome: 1, spaceForAny: 1 };
 const TOP_RANK = Object.values(WORTH).reduce((sum, worth) => sum + worth);
 

@@ -36,7 +36,7 @@ export class Site {
   machines: Machine[] = [];
   writer!: OfficePage;
   reader!: OfficePage;
-  /** A member of both rooms. With built-in HTTPS, it is in the office, and otherwise on the operator's host. */
+  /** A member of both rooms. It is in the office with built-in HTTPS, and else on the operator's host. */
   bot!: Bot;
   /** A bot beside it that only reads #ops, and so has no command that would reveal a fault. */
   readingBot!: Bot;
