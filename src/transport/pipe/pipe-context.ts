@@ -81,7 +81,7 @@ export interface PipeContext {
   readonly lacksSafeDefaults?: () => boolean;
   /** Whether the rules may be older only because this node, or its cluster, has just started. */
   readonly isStarting?: () => boolean;
-  /** Whether this node's disk hangs, and it should step back. It then treats its clients as if it were cut off. */
+  /** Whether this node should send its clients away as if it were cut off, because its disk hangs. */
   readonly isDiskStalled?: () => boolean;
   /** Checks whether another node responds, and calls back later. Undefined if this node has no peers. */
   readonly reachPeer?: (name: string, done: (isReached: boolean) => void) => void;
