@@ -32,7 +32,7 @@ it('conclave init creates a working cluster whose operator commands require its 
   expect([result.code, result.stderr]).toEqual([0, '']);
   expect(existsSync(marker)).toBe(false);
   expect(result.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
-  expect(result.stdout).toContain(`${BIN} push on`);
+  expect(result.stdout).toContain(`${BIN} doctor`);
   expect(statSync(join(folder, 'cluster.secret.json')).mode & 0o777).toBe(0o600);
 
   const again = await conclave.attempt({ folder }, 'init', '127.0.0.1');
