@@ -21,21 +21,18 @@
  *
  * With a floating address, a row also uploads a file, and repeats everything once the address has settled.
  * With built-in HTTPS, bots take part over TLS. These are the seconds until all of that has arrived, in one
- * run. The load average was 5 to 13 with built-in HTTPS, and 11 to 23 with nginx.
+ * run of both set-ups at once, at a load average of 3 to 8. Above about 15, a slow row can miss the deadline.
  *
  *   fault                    built-in HTTPS  nginx and keepalived
- *   silent                              3.6                   6.0
- *   cut off from its peers              6.0                   9.9
- *   peer port blocked                   6.4               over 10
- *   node frozen                         6.3               over 10
- *   node removed                        5.3                   5.0
- *   certificate expired                 5.1                   9.9
- *   disk hung                           6.7                     -
- *   nginx hung                            -                   9.0
- *   disk nearly full                    6.0                   1.7
- *
- * At a load of 10 to 12, nginx's two misses took 5.0 and 6.2. Above a load of about 15, any slow row can
- * miss the deadline. A hung nginx has the least margin, because it never took less than 8.
+ *   silent                              4.1                   3.8
+ *   cut off from its peers              5.8                   6.0
+ *   peer port blocked                   5.1                   5.7
+ *   node frozen                         6.4                   6.0
+ *   node removed                        4.1                   3.5
+ *   certificate expired                 4.7                   3.8
+ *   disk hung                           5.7                     -
+ *   nginx hung                            -                   7.5
+ *   disk nearly full                    5.2                   1.8
  */
 
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext } from 'vitest';
