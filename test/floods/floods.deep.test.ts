@@ -15,8 +15,8 @@ const COUNT = 157;
 const FLOODS = planFloods(COUNT, FIXED_SEED);
 
 /**
- * No flood loads these meters, so `test/queues` has to. They need other nodes, except for the last, which
- * needs a disk that does not report its free space.
+ * No flood loads these meters, so other tests have to. They need other nodes, except for `redirects`, which
+ * needs a site, and the last, which needs a disk that does not report its free space.
  */
 const UNLOADED_METERS = [
   'irc-events',
@@ -24,6 +24,7 @@ const UNLOADED_METERS = [
   'peer-frames',
   'peer-http',
   'peers',
+  'redirects',
   'reset-messages',
   'upload-checks',
   'upload-tickets',

@@ -53,7 +53,7 @@ beforeAll(async () => {
   await until('the cluster is healthy', async () => (await Command.run(['status'], folder)).code === 0);
   await conclave(['users', 'registration', 'closed']);
 
-  const [, protection = ''] = /Protect logins\n.*?`conclave (settings .*?)`/s.exec(INSTALLATION) ?? [];
+  const [, protection = ''] = /Protect logins\n.*?conclave (settings .*?)\n/s.exec(INSTALLATION) ?? [];
   expect(protection).toContain('secondFactor=all');
   await conclave(protection.split(' '));
   ann = await user('ann');

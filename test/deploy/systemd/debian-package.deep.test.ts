@@ -209,7 +209,7 @@ describe.runIf(skipReason === null)(
       const [code] = await Promise.all([backUp(), m2.run(declareCopies), m3.run(declareCopies)]);
       expect(code).toBe(0);
       expect((await doctor()).split('\n').filter((line) => line.includes('nightly'))).toEqual([
-        expect.stringMatching(/^n2 and n3: .* cannot check your copies/),
+        'Conclave cannot check your copies of the nightly backups.',
       ]);
     });
 

@@ -136,8 +136,8 @@ describe('HTTP idle timeout', () => {
       if (method === 'GET' || method === 'HEAD' || url === '/files' || /\/(unsay|purge)$/.test(url)) continue;
       // Dry runs, and counting and deleting messages by date, report progress too.
       if (url.endsWith('/dry-run') || url.startsWith('/messages/')) continue;
-      // So does emailing password links.
-      if (url === '/password-links') continue;
+      // So do emailing password links, and choosing the certificate.
+      if (url === '/password-links' || url === '/certificate') continue;
       // Imports are refused at once by the stub.
       if (url.startsWith('/import')) continue;
       // Restarts, links to the replay and the confirmation of a backup involve no other node.
