@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { wholeParameter } from '../whole-parameter.ts';
 
 /** The most accounts or conversations scanned for one page. A search with few matches takes several pages. */
-const MAX_SCANNED = 20_000;
+const MAX_SCANNED = 10_000;
 
 /** Selects a page of accounts or rooms with a creation index above `after`. */
 export const PageQuery = z.strictObject({
