@@ -23,9 +23,10 @@ it("the data of 0.5.1 adopts the file's settings, and an outdated file causes no
 
   const note = 'Remove strangers.wrongPasswords from the files of n1, n2 and n3.';
   expect((await conclave.exits(0, cluster, 'settings', 'strangers.wrongPasswords=4')).stderr).toContain(note);
-  await cluster.untilLogged('n1', 'is outdated');
-  // The only warning is about the copy of the old data.
-  expect((await cluster.status('n1'))?.alarms).toEqual([expect.stringMatching(/^before-upgrade-/)]);
+  // A follower's only warning is about the copy of the old data. The leader also reports the data's age.
+  const follower = await cluster.follower();
+  await cluster.untilLogged(follower, 'is outdated');
+  expect((await cluster.status(follower))?.alarms).toEqual([expect.stringMatching(/^before-upgrade-/)]);
 
   const stdout = await conclave.report(cluster, 'doctor');
   expect(stdout).toContain(note);
