@@ -41,11 +41,12 @@ beforeAll(async () => {
 
   // Replace the default ports with free ones.
   const file = join(folder, 'cluster.config.json');
-  const [peer, client, http] = await ports.take(3);
+  const [peer, client, http, irc] = await ports.take(4);
   const config = readFileSync(file, 'utf8')
     .replace(':7001', `:${peer}`)
     .replace(':6666', `:${client}`)
-    .replace(':8001', `:${http}`);
+    .replace(':8001', `:${http}`)
+    .replace(':6667', `:${irc}`);
   writeFileSync(file, config);
   address = `127.0.0.1:${client}`;
 
