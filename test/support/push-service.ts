@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import ece from 'http_ece';
+import { decrypt } from 'http_ece';
 
 const file = (name: string): string =>
   readFileSync(fileURLToPath(new URL(`certificates/${name}`, import.meta.url)), 'utf8');
@@ -16,7 +16,7 @@ export class Browser {
   readonly auth = randomBytes(16).toString('base64url');
 
   read(body: Buffer): unknown {
-    const text = ece.decrypt(body, { version: 'aes128gcm', privateKey: this.#pair, authSecret: this.auth });
+    const text = decrypt(body, { version: 'aes128gcm', privateKey: this.#pair, authSecret: this.auth });
     return JSON.parse(text.toString());
   }
 }

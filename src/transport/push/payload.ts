@@ -1,7 +1,7 @@
 /* Turns a notification into the encrypted body of a request to a push service. */
 
 import { createECDH, createHash, randomBytes } from 'node:crypto';
-import ece from 'http_ece';
+import { encrypt } from 'http_ece';
 import { firstGraphemes } from '../../chat/text/letters.ts';
 import type { PushNotice } from '../../chat/views/integration-views.ts';
 import { isGoogle } from './services.ts';
@@ -48,7 +48,7 @@ export function encryptNotice(
 ): Buffer {
   const senderKeys = createECDH('prime256v1');
   senderKeys.generateKeys();
-  return ece.encrypt(Buffer.from(text), {
+  return encrypt(Buffer.from(text), {
     version: 'aes128gcm',
     dh: key,
     privateKey: senderKeys,
