@@ -26,6 +26,14 @@ export interface Room {
   readonly hooks?: number;
   /** How many of the members are guests, if there are any. */
   readonly guests?: number;
+  /** How many guests are invited, if any are. Guests are not told this, nor the next three. */
+  readonly invitedGuests?: number;
+  /** How many new guests can still sign up with the room's links, if any can. */
+  readonly guestSignUps?: number;
+  /** The first 20 guests: members, and then invited ones. Only the owner and room operators get them. */
+  readonly guestNames?: readonly string[];
+  /** Set for the owner and room operators if every new member joins the room. */
+  readonly isWelcome?: true;
   /**
    * The account's basic role in the room. It is `member` for a room operator, and `none` for a banned
    * account. See also `rank`.
@@ -149,6 +157,10 @@ export function readRoom(fields: string): Room {
     members: Number(attribute('members')),
     ...(attribute('hooks') !== '' && { hooks: Number(attribute('hooks')) }),
     ...(attribute('guests') !== '' && { guests: Number(attribute('guests')) }),
+    ...(attribute('invited-guests') !== '' && { invitedGuests: Number(attribute('invited-guests')) }),
+    ...(attribute('guest-sign-ups') !== '' && { guestSignUps: Number(attribute('guest-sign-ups')) }),
+    ...(attribute('guest-names') !== '' && { guestNames: attribute('guest-names').split(',') }),
+    ...(attribute('welcome') === 'yes' && { isWelcome: true }),
     role,
     rank: rank === 'operator' || rank === 'banned' ? rank : role,
     past: attribute('shows') === 'all' ? 'shown' : 'hidden',

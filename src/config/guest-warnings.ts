@@ -1,5 +1,6 @@
-/* The advice about settings under which a guest can get a member's account. */
+/* The advice about settings under which a guest can get a member's account, or meets every new member. */
 
+import { describeOtherGuests, otherGuestsOf } from '../chat/text/other-guests.ts';
 import type { WaysIn } from './ways-in.ts';
 
 /** Returns one sentence for each such setting, if the chat has guests. */
@@ -33,5 +34,13 @@ export function guestWarnings(
     warnings.push(
       'Under "sso require all", guests cannot sign up, or log in with a password. To allow that: npx --no conclave sso require on',
     );
+
+  for (const room of guests.welcomeRooms ?? []) {
+    const names = describeOtherGuests(otherGuestsOf(room, []));
+    if (names === '') continue;
+    warnings.push(
+      `Every new member joins ${room.name}, and meets its guests: ${names}. Have a moderator remove them, or choose other rooms: npx --no conclave rooms welcome ROOMS`,
+    );
+  }
   return warnings;
 }

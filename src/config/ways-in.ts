@@ -1,3 +1,5 @@
+import type { GuestFields } from '../chat/text/other-guests.ts';
+
 /** Who can get a login. A field is missing if that is unknown. */
 export interface WaysIn {
   readonly registration?: string | undefined;
@@ -9,5 +11,7 @@ export interface WaysIn {
     readonly providerAdmits?: string | undefined;
     /** Whether guests must use single sign-on too. */
     readonly needProvider?: boolean;
+    /** The rooms that every new member joins, with their guests. */
+    readonly welcomeRooms?: readonly ({ readonly name: string } & GuestFields)[];
   };
 }

@@ -1,10 +1,10 @@
 /* The operator commands that turn a member into a guest (`state/guests.ts`), and back. */
 
-import { accountIndex, type AccountIndex } from '../ids.ts';
+import { accountIndex, type AccountIndex, type ConversationIndex } from '../ids.ts';
 import { changeNothing, refuse, type Decision } from '../rules/command.ts';
 import { endLogins } from '../rules/end-logins.ts';
-import { refuseIfSignUpIsOpen } from '../rules/guests.ts';
-import { afterInvitation, guestLine, nextOwnerOf } from '../rules/rooms.ts';
+import { refuseIfSignUpIsOpen, refuseIfWelcomeRoom } from '../rules/guests.ts';
+import { afterInvitation, guestLine, leaveChanges, nextOwnerOf } from '../rules/rooms.ts';
 import { leaveAllUserGroups } from '../rules/user-groups.ts';
 import { text } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -46,7 +46,7 @@ export const makeGuest = defineOperatorCommand('make-guest', {
         ...state.conversations
           .joinedRooms(index)
           .toSorted((a, b) => a - b)
-          .map((room) => guestLine(room, account)),
+          .flatMap((room) => stayOrLeave(state, room, account)),
       ],
     };
   }),
@@ -62,6 +62,17 @@ export const makeGuest = defineOperatorCommand('make-guest', {
       : `${subject} is a guest, and is logged out everywhere. Their app passwords, invitations, ranks and user groups have ended.` +
         webhookReminder(subject, webhooks),
 });
+
+/** A new guest leaves the welcome rooms, and is announced in the others. */
+function stayOrLeave(
+  state: ChatState,
+  index: ConversationIndex,
+  guest: Readonly<Account>,
+): readonly Change[] {
+  const room = state.conversations.table.get(index);
+  const mustLeave = room?.kind === 'room' && refuseIfWelcomeRoom(state, room) !== null;
+  return mustLeave ? leaveChanges(state, room, guest) : [guestLine(index, guest)];
+}
 
 function refuseAsGuest(state: ChatState, account: Readonly<Account>): Decision<never> | null {
   const { index, name, passwordHash } = account;

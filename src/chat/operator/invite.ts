@@ -1,7 +1,7 @@
 import { DAY_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isRefusal, refuse, type Decision } from '../rules/command.ts';
-import { mayInviteGuest, refuseIfSignUpIsOpen } from '../rules/guests.ts';
+import { mayInviteGuest, refuseIfSignUpIsOpen, refuseIfWelcomeRoom } from '../rules/guests.ts';
 import { findRoom, refuseUnprivileged } from '../rules/rooms.ts';
 import type { Room } from '../state/conversation.ts';
 import { isRoomVisible } from '../state/conversation-tables.ts';
@@ -96,7 +96,7 @@ function findGuestRoom(
   if (refusal !== null) return refusal;
 
   const room = findRoom(state, name);
-  if (room !== null && mayInviteGuest(room, inviter)) return room;
+  if (room !== null && mayInviteGuest(room, inviter)) return refuseIfWelcomeRoom(state, room) ?? room;
 
   // An administrator must not learn that a private room exists.
   const isKnown = room !== null && inviter !== 0 && isRoomVisible(state, inviter, name);

@@ -1,10 +1,12 @@
-/* Checks and replies for the commands that admit guests. `state/guests.ts` defines the role. */
+/* Checks and replies for the commands that admit guests, or that guests write with. `state/guests.ts` defines the role. */
 
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { isOperatorOf, type Room } from '../state/conversation.ts';
-import { guestCountIn, isGuest } from '../state/guests.ts';
+import { isBlocked, isOperatorOf, memberOf, type Room } from '../state/conversation.ts';
+import { isWelcomeRoom } from '../state/guest-audience.ts';
+import { areSeparated, guestCountIn, isGuest } from '../state/guests.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { refuse, type Decision } from './command.ts';
 
 /** Under open sign-up, a guest could create a second account that sees everything. */
@@ -21,6 +23,37 @@ export const refuseGuest = (state: ChatState, account: Readonly<Account>): Decis
  */
 export const mayInviteGuest = (room: Readonly<Room>, inviter: AccountIndex | 0): boolean =>
   room.members > 0 && room.groupAccounts === null && (inviter === 0 || isOperatorOf(room, inviter));
+
+/** A guest of a welcome room would meet every new member, and read what they take for an internal room. */
+export const refuseIfWelcomeRoom = (state: ChatState, room: Readonly<Room>): Decision<never> | null =>
+  state.rules >= VERSION_WITH.guestFreeWelcome && isWelcomeRoom(state, room)
+    ? refuse('welcome-room', room.name)
+    : null;
+
+/**
+ * The refusal if the sender may not write to the recipient directly; null if they may. A separation comes
+ * first, so that it hides a later block.
+ */
+export function refuseDirect(
+  state: ChatState,
+  sender: AccountIndex,
+  recipient: Pick<Account, 'index' | 'name'>,
+): Decision<never> | null {
+  if (areSeparated(state, sender, recipient.index)) return refuse('guests-separated', recipient.name);
+  return isBlocked(state, recipient.index, sender) ? refuse('blocked-by', recipient.name) : null;
+}
+
+/** The refusal if the sender would reach a separated guest in this group conversation; null otherwise. */
+export function refuseIfSeparatedIn(
+  state: ChatState,
+  room: Readonly<Room>,
+  sender: AccountIndex,
+): Decision<never> | null {
+  const other = room.groupAccounts?.find(
+    (it) => memberOf(room, it) !== null && areSeparated(state, sender, it),
+  );
+  return other === undefined ? null : refuse('guests-separated', state.accounts.get(other)?.name ?? '');
+}
 
 /** What a new guest of a room gets to see: its history, by the setting `shows`, and other guests. */
 export type Exposure = `${Room['shows']}${'' | '-with-guests'}`;

@@ -1,13 +1,13 @@
 /* Adds a line to a conversation that a command names, whether that is a room or a user. */
 
-import { isBlocked } from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import { done, isRefusal, refuse, type Decision } from './command.ts';
+import { refuseDirect } from './guests.ts';
 import { refusePostingBot, roomLine, roomToWriteIn } from './rooms.ts';
 import { NO_MESSAGE } from '../ids.ts';
-import { findKnown } from '../state/guests.ts';
+import { findPartner } from '../state/guests.ts';
 
 /**
  * Adds a line to a room or a direct conversation. `to` is `#room`, or the name or ID of an account. In a
@@ -30,11 +30,10 @@ export function addLineTo<const Action extends string>(
     return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, caller, kind, text)]);
   }
 
-  const person = findKnown(state, caller.index, to);
+  const person = findPartner(state, caller.index, to);
   if (person === undefined) return refuse('no-person', to);
-  const botRefusal = refusePostingBot(state, person);
-  if (botRefusal !== null) return botRefusal;
-  if (isBlocked(state, person.index, caller.index)) return refuse('blocked-by', person.name);
+  const refusal = refusePostingBot(state, person) ?? refuseDirect(state, caller.index, person);
+  if (refusal !== null) return refusal;
 
   const wallTimeMs = timeOfLine(state, state.conversations.pairOf(caller.index, person.index));
   return done(action, { subject: person.name, id, wallTimeMs }, [

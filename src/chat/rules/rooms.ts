@@ -47,7 +47,7 @@ import { keepsAbandonedRooms } from '../state/when-full.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
 import { findKnown, guestCountIn, isConfined, isGuest } from '../state/guests.ts';
 import { roomEventText } from '../text/room-events.ts';
-import { refuseGuest } from './guests.ts';
+import { refuseGuest, refuseIfSeparatedIn, refuseIfWelcomeRoom } from './guests.ts';
 import { reserveRoomNames } from './reserved-names.ts';
 
 type ReadonlyAccount = Readonly<Account>;
@@ -347,7 +347,8 @@ function refuseEntry(
   caller: ReadonlyAccount,
   status: 'invited' | 'barred' | 'banned' | 'none',
 ): Decision<never> | null {
-  if (status === 'invited') return null;
+  // The room may have become a welcome room since a guest was invited.
+  if (status === 'invited') return isGuest(state, caller.index) ? refuseIfWelcomeRoom(state, room) : null;
   if (isConfined(state, caller.index)) return refuse('not-invited', room.name);
   if (status === 'banned') return refuse('banned-from', room.name);
   // A user who was removed needs an invitation, even if the room is open.
@@ -392,7 +393,7 @@ export function roomToWriteIn(
 ): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, caller, name);
   if (isRefusal(room)) return room;
-  return refusePosting(room, caller) ?? room;
+  return refusePosting(state, room, caller) ?? room;
 }
 
 /**
@@ -400,10 +401,11 @@ export function roomToWriteIn(
  * with the flag `speaks` may too.
  */
 export function refusePosting(
+  state: ChatState,
   room: Readonly<Room>,
   { index }: Pick<Account, 'index'>,
 ): Decision<never> | null {
-  if (room.writes === 'all') return null;
+  if (room.writes === 'all') return refuseIfSeparatedIn(state, room, index);
   if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
 
   const mayWrite = isOperatorOf(room, index) || memberOf(room, index)?.speaks === true;

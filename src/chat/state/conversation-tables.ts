@@ -20,7 +20,7 @@ import {
   type MessageIdOrNone,
 } from '../ids.ts';
 import { CowMap, RecordTable, type FrozenMap } from './containers/copy-on-write.ts';
-import { findKnown, isConfined, isOpenTo } from './guests.ts';
+import { findPartner, isConfined, isOpenTo } from './guests.ts';
 import { nameKey } from './people.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
@@ -549,7 +549,7 @@ export function findConversation(
     return memberOf(room, account) === null ? 'not-a-member' : room;
   }
 
-  const other = findKnown(state, account, name)?.index ?? deletedAccount(state, account, name);
+  const other = findPartner(state, account, name)?.index ?? deletedAccount(state, account, name);
   if (other === null) return 'no-person';
   const index = conversations.pairOf(account, other);
   return (index === undefined ? undefined : conversations.table.get(index)) ?? 'no-conversation';

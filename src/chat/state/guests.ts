@@ -11,7 +11,7 @@
 import { countEntries } from '../../base/work.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
-import { memberOf, type Room } from './conversation.ts';
+import { memberOf, type Member, type Room } from './conversation.ts';
 import { findAccount } from './people.ts';
 import type { Account } from './records.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -34,11 +34,43 @@ export const isOpenTo = (state: ChatState, room: Readonly<Room>, account: Accoun
   room.entry === 'open' && !isConfined(state, account);
 
 /** Whether the account may learn of the other one. A guest must share a conversation with it. */
-export const knows = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
-  !isConfined(state, account) ||
-  account === other ||
-  state.conversations.pairOf(account, other) !== undefined ||
-  shareRoom(state, account, other);
+export function knows(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
+  if (!isConfined(state, account) || account === other) return true;
+  if (areSeparated(state, account, other)) return false;
+  return state.conversations.pairOf(account, other) !== undefined || shareRoom(state, account, other);
+}
+
+/**
+ * Whether these are two guests without a common room. Their direct and group conversations do not count,
+ * because no moderator can end those. They still read what they wrote there, but cannot write to each other.
+ */
+export function areSeparated(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
+  if (state.rules < VERSION_WITH.separatedGuests || account === other) return false;
+  if (!isGuest(state, account) || !isGuest(state, other)) return false;
+
+  const { conversations } = state;
+  const [ours, theirs] = [conversations.joinedRooms(account), conversations.joinedRooms(other)];
+  return !(ours.length < theirs.length ? ours : theirs).some((index) => {
+    const room = conversations.table.get(index);
+    return room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null;
+  });
+}
+
+/**
+ * Whether the member reads a group conversation only from their last join on. Any participant can bring a
+ * guest back, so the guest must not read what was written meanwhile. An imported member has joined before
+ * `shownFrom`, and was never absent.
+ */
+export const readsOnlySinceJoin = (
+  state: ChatState,
+  room: Readonly<Room>,
+  account: AccountIndex,
+  { since }: Member,
+): boolean =>
+  room.groupAccounts !== null &&
+  state.rules >= VERSION_WITH.separatedGuests &&
+  isGuest(state, account) &&
+  since >= room.shownFrom;
 
 /** The account with this name or ID. For a guest, it is undefined unless `knows` holds. */
 export function findKnown(
@@ -51,7 +83,22 @@ export function findKnown(
 }
 
 /**
- * Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists.
+ * Like `findKnown`, but also finds a guest from whom the viewer was separated, if the two have a direct
+ * conversation. Use it only to read that conversation, or to refuse writing in it.
+ */
+export function findPartner(
+  state: ChatState,
+  viewer: AccountIndex,
+  nameOrId: string,
+): Readonly<Account> | undefined {
+  const found = findAccount(state, nameOrId);
+  if (found === undefined || knows(state, viewer, found.index)) return found;
+  return state.conversations.pairOf(viewer, found.index) === undefined ? undefined : found;
+}
+
+/**
+ * Whether two accounts share a room or a group conversation. It scans the conversations of the account that
+ * has fewer, and no member lists.
  */
 export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
   const ours = state.conversations.of(account);

@@ -372,6 +372,8 @@ export class PeopleTables implements PeopleScalars {
   readonly invitations;
   /** Invitations by the user who created them. */
   readonly invitationsBy;
+  /** Invitations for guests, by their room. */
+  readonly invitationsToRoom;
   /** The newest entries of the audit log. */
   readonly auditLog;
   /** The entries of the audit log by their administrator. */
@@ -403,6 +405,7 @@ export class PeopleTables implements PeopleScalars {
     this.invitationsBy = this.invitations.indexedByOwner((it) => (it.inviter === 0 ? null : it.inviter), {
       allowsOrphans: true,
     });
+    this.invitationsToRoom = this.invitations.indexedBy((it) => it.guestRoom ?? null);
 
     this.auditLog = tables.of(AuditEntry, (it) => it.number);
     this.auditEntriesBy = this.auditLog.indexedBy((it) => it.administrator ?? null);

@@ -359,6 +359,15 @@ export const REFUSALS = {
     'taken',
     'the name {subject} was used recently, and stays reserved for up to {limit} days: choose another',
   ],
+  'guests-separated': [
+    'denied',
+    'you and {subject} no longer share a room, so you cannot write to each other',
+  ],
+  'welcome-room': ['denied', 'every new member joins {subject}, so it takes no guests: choose another room'],
+  'room-has-guests': [
+    'denied',
+    '{subject} has guests, or open invitations for guests, so new members must not join it by default',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -13,6 +13,7 @@ import type {
   TopicSetters,
 } from '../state/conversation.ts';
 import type { LineKind } from '../state/messages/message-codec.ts';
+import type { GuestFields } from '../text/other-guests.ts';
 
 /** One item of a conversation's history, a message or an event, as one account sees it. */
 export interface Line {
@@ -99,7 +100,7 @@ export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
   b.last - a.last || (a.name < b.name ? -1 : 1);
 
 /** A room as one account sees it. */
-export interface RoomSummary {
+export interface RoomSummary extends GuestFields {
   readonly name: string;
   readonly displayName?: string | undefined;
   /** Who sent the caller's open invitation, if that is known. */
@@ -115,8 +116,8 @@ export interface RoomSummary {
   readonly members: number;
   /** How many of the members are webhooks' bots. Set only if there are any. */
   readonly hooks?: number | undefined;
-  /** How many of the members are guests. Set only if there are any. */
-  readonly guests?: number | undefined;
+  /** Set for the owner and operators of a welcome room, which every new member joins. */
+  readonly isWelcome?: true | undefined;
   readonly topic: string;
   /** The caller's membership in the room. */
   readonly role: 'owner' | 'member' | 'invited' | 'none';

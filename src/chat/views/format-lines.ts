@@ -1,3 +1,4 @@
+import { describeExpectedGuests } from '../text/other-guests.ts';
 import { NO_MESSAGE } from '../ids.ts';
 import type {
   ChatSummary,
@@ -221,6 +222,9 @@ function roomLineForProgram(room: RoomSummary): string {
   fields += fieldIf('added', room.addedBy);
   if (room.isUnopened) fields += ';opened=no';
   fields += fieldIf('hooks', room.hooks?.toString()) + fieldIf('guests', room.guests?.toString());
+  fields += fieldIf('invited-guests', room.invitedGuests?.toString());
+  fields += fieldIf('guest-sign-ups', room.guestSignUps?.toString());
+  fields += fieldIf('guest-names', room.guestNames?.join(',')) + fieldIf('welcome', room.isWelcome && 'yes');
 
   return `${name}|${fields}|${encodeDeviceText(topic)}`;
 }
@@ -232,6 +236,8 @@ function roomLineForPerson(room: RoomSummary): string {
 
   let words = `${kindText}, ${members} in it`;
   if (room.guests !== undefined) words += ` with ${room.guests} ${room.guests === 1 ? 'guest' : 'guests'}`;
+  const expected = describeExpectedGuests(room);
+  if (expected !== '') words += `, expects guests (${expected})`;
   words += rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   if (invitedBy !== undefined) words += ` by ${invitedBy}`;
   if (room.addedBy !== undefined) words += `, added by ${room.addedBy}`;

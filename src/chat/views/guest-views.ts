@@ -1,13 +1,33 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../ids.ts';
-import { exposureOf, type Exposure } from '../rules/guests.ts';
 import { findRoom } from '../rules/rooms.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { memberOf } from '../state/conversation.ts';
+import { memberOf, otherSide, type Room } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
-import { guestCountIn } from '../state/guests.ts';
+import { guestAudienceOf, isWelcomeRoom } from '../state/guest-audience.ts';
+import { isGuest } from '../state/guests.ts';
 import type { Invitation } from '../state/people.ts';
+import { welcomeRooms } from '../state/settings-and-hooks.ts';
+import { MAX_GUEST_NAMES, type GuestFields } from '../text/other-guests.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
+
+/** What the list of rooms tells a room's operators about its guests. */
+export function guestFieldsOf(state: ChatState, room: Readonly<Room>): GuestFields {
+  const { present, invited, signUps } = guestAudienceOf(state, room);
+  const named = [...present, ...invited].slice(0, MAX_GUEST_NAMES);
+  return {
+    guests: present.length || undefined,
+    invitedGuests: invited.length || undefined,
+    guestSignUps: signUps || undefined,
+    guestNames: named.length === 0 ? undefined : named.map((it) => state.accounts.get(it)?.name ?? ''),
+  };
+}
+
+interface GuestRoom extends GuestFields {
+  readonly name: string;
+  readonly shows: Room['shows'];
+  readonly isWelcome: boolean;
+}
 
 /** Read-only access to guests and their rooms, for operators. */
 export class GuestViews {
@@ -26,9 +46,20 @@ export class GuestViews {
   }
 
   /** What a new guest of the room would see; null if the room does not exist. */
-  room(name: string): { readonly name: string; readonly exposure: Exposure } | null {
-    const room = findRoom(this.#state, name);
-    return room && { name: room.name, exposure: exposureOf(room.shows, guestCountIn(this.#state, room)) };
+  room(name: string): GuestRoom | null {
+    const state = this.#state;
+    const room = findRoom(state, name);
+    if (room === null) return null;
+    return {
+      name: room.name,
+      shows: room.shows,
+      isWelcome: isWelcomeRoom(state, room),
+      ...guestFieldsOf(state, room),
+    };
+  }
+
+  get welcomeRooms(): readonly GuestRoom[] {
+    return welcomeRooms(this.#state).flatMap((name) => this.room(name) ?? []);
   }
 
   /** The name of the room of a guest's invitation; null if the room is gone, and undefined for a member's. */
@@ -40,15 +71,18 @@ export class GuestViews {
   }
 
   /** A guest's rooms, group conversations and direct conversations, sorted by name. */
-  *conversationsOf(
-    guest: AccountIndex,
-  ): Pausing<readonly { readonly name: string; readonly otherGuests: number }[]> {
+  *conversationsOf(guest: AccountIndex): Pausing<readonly ({ readonly name: string } & GuestFields)[]> {
     const state = this.#state;
     const all = yield* mapInSteps(state.conversations.of(guest), (index) => {
       const found = state.conversations.table.get(index);
-      if (found?.kind === 'pair') return { name: nameFor(state, guest, found), otherGuests: 0 };
+      if (found?.kind === 'pair') {
+        const name = nameFor(state, guest, found);
+        return isGuest(state, otherSide(found, guest).account)
+          ? { name, guests: 1, guestNames: [name] }
+          : { name };
+      }
       if (found === undefined || memberOf(found, guest) === null) return null;
-      return { name: found.name, otherGuests: guestCountIn(state, found) - 1 };
+      return { name: found.name, ...guestFieldsOf(state, found) };
     });
     return yield* sortInSteps(all, (a, b) => (a.name < b.name ? -1 : 1));
   }

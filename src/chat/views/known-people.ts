@@ -4,6 +4,8 @@ import type { AccountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf, otherSide } from '../state/conversation.ts';
+import { isGuest } from '../state/guests.ts';
+import { hasFeature } from '../version-table.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 
 /**
@@ -11,11 +13,16 @@ import { mapInSteps, sortInSteps } from './in-steps.ts';
  * guest's conversations, so that neither the work nor a cursor depends on strangers.
  */
 export function* accountsKnownTo(
-  { conversations }: ChatState,
+  state: ChatState,
   guest: AccountIndex,
   isWanted: (account: AccountIndex) => boolean = () => true,
 ): Pausing<readonly AccountIndex[]> {
+  const { conversations } = state;
   const known = new Set([guest]);
+  // Another guest counts only in a room, because the two may be separated in any other conversation.
+  const addPartner = (account: AccountIndex): void => {
+    if (!hasFeature(state.rules, 'separatedGuests') || !isGuest(state, account)) known.add(account);
+  };
   const turn = new Turn();
 
   for (const index of conversations.of(guest).slice()) {
@@ -23,13 +30,15 @@ export function* accountsKnownTo(
     countEntries(1);
 
     const conversation = conversations.table.get(index);
-    if (conversation?.kind === 'pair') known.add(otherSide(conversation, guest).account);
+    if (conversation?.kind === 'pair') addPartner(otherSide(conversation, guest).account);
     if (conversation?.kind !== 'room' || memberOf(conversation, guest) === null) continue;
 
     for (const account of Array.from(conversation.memberships.keys())) {
       while (turn.isOver()) yield;
       countEntries(1);
-      if (memberOf(conversation, account) !== null) known.add(account);
+      if (memberOf(conversation, account) === null) continue;
+      if (conversation.groupAccounts === null) known.add(account);
+      else addPartner(account);
     }
   }
 

@@ -1,3 +1,4 @@
+import { describeExpectedGuests, type GuestFields } from '../../chat/text/other-guests.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { parseFileText, plainFileText, shownMessage } from '../../chat/text/file-address.ts';
 import { formerNameIn } from '../../chat/text/former-author.ts';
@@ -164,9 +165,15 @@ const RANK_SUFFIXES: Readonly<Record<Room['rank'], string>> = {
 
 const formatGuestCount = (guests: number): string => `${guests} ${guests === 1 ? 'guest' : 'guests'}`;
 
-/** Formats the line that reports a room's number of guests. */
-export const formatGuestNotice = (room: string, guests: number): string =>
-  guests === 0 ? `${room} has no guests now` : `${room} has ${formatGuestCount(guests)}; /members shows who`;
+/** Formats the line that reports a room's present and expected guests. Empty if it has neither. */
+export function formatGuestNotice(name: string, room: GuestFields): string {
+  const expected = describeExpectedGuests(room);
+  const facts = [
+    ...(room.guests === undefined ? [] : [`has ${formatGuestCount(room.guests)}; /members shows who`]),
+    ...(expected === '' ? [] : [`expects guests: ${expected}`]),
+  ];
+  return facts.map((it) => `${name} ${it}`).join('\n');
+}
 
 /** For each command, the function that formats one line of its reply. */
 const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {

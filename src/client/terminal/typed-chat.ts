@@ -91,8 +91,8 @@ export class TypedChat {
   #previousLine = '';
   /** The recipient of the last message, if they were offline. */
   #offlineRecipient: string | null = null;
-  /** The number of guests that was last printed for the open room. */
-  #shownGuests = 0;
+  /** The notice about guests that was last printed for the open room. */
+  #shownGuests = '';
 
   constructor(client: LineSender, output: ChatOutput, conversations = new Conversations()) {
     this.#client = client;
@@ -210,7 +210,7 @@ export class TypedChat {
     }
 
     this.conversations.currentName = name;
-    this.#shownGuests = 0;
+    this.#shownGuests = '';
     // After a join or create, the reply has already named the room.
     if (setupCommand === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
     await this.#showGuests();
@@ -218,7 +218,7 @@ export class TypedChat {
   }
 
   /**
-   * Shows a person the number of guests in the open room, unless it is known already. In a direct
+   * Shows a person the guests of the open room, unless they are known already. In a direct
    * conversation, `#describeUser` marks a guest.
    */
   async #showGuests(): Promise<void> {
@@ -231,9 +231,9 @@ export class TypedChat {
     const [fields] = reply?.code === 'ok' ? reply.lines : [];
     if (fields === undefined || !isSameName(name, this.currentConversation)) return;
 
-    const { guests = 0 } = readRoom(fields);
-    if (guests !== this.#shownGuests) this.#output.print(formatGuestNotice(name, guests));
-    this.#shownGuests = guests;
+    const notice = formatGuestNotice(name, readRoom(fields));
+    if (notice !== this.#shownGuests) this.#output.print(notice || `${name} has no guests now`);
+    this.#shownGuests = notice;
   }
 
   /** Returns the name with the user's profile, such as an away message. */

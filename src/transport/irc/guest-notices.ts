@@ -7,6 +7,7 @@ import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { IrcJob } from './commands/command.ts';
 import { profileOf } from './conversation-lines.ts';
+import { describeExpectedGuests } from '../../chat/text/other-guests.ts';
 import { accountNamed } from './irc-context.ts';
 import type { IrcSession } from './session.ts';
 
@@ -15,6 +16,8 @@ export const IS_GUEST = 'is a guest, who sees only their own rooms';
 const NO_GUESTS = 'This room has no guests now';
 /** The most names in a room's notice. That many fit into one line, even if all have 32 characters. */
 const MAX_NAMES = 8;
+/** The same for the line about invited guests, whose names have a suffix. */
+const MAX_EXPECTED_NAMES = 6;
 /** How many partners in direct messages are remembered. Beyond that, their notices are repeated. */
 const MAX_PARTNERS = 100;
 
@@ -70,21 +73,24 @@ export class GuestNotices {
 
     if (text === NO_GUESTS) this.#lastByRoom.delete(room);
     else this.#lastByRoom.set(room, text);
-    this.#session.answer({ command: 'NOTICE', params: [room, text] });
+    for (const line of text.split('\n')) this.#session.answer({ command: 'NOTICE', params: [room, line] });
   }
 
   /** Null if the user is no longer in the room. */
   *#noticeFor(room: string): Pausing<string | null> {
     const { rooms } = this.#session;
-    const { role = 'none', guests } = rooms.find(room) ?? {};
-    if (role !== 'owner' && role !== 'member') return null;
-    if (guests === undefined) return NO_GUESTS;
+    const summary = rooms.find(room);
+    if (summary?.role !== 'owner' && summary?.role !== 'member') return null;
+
+    const expected = describeExpectedGuests(summary, MAX_EXPECTED_NAMES);
+    const further = expected === '' ? [] : [`Expected guests: ${expected}`];
+    if (summary.guests === undefined) return further[0] ?? NO_GUESTS;
 
     // The members are read in steps, so the last guest or the user may have left meanwhile.
     const names = (yield* rooms.members(room)).filter((it) => it.isGuest).map((it) => it.name);
     if (names.length === 0) return null;
 
     const others = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
-    return `Guests in this room: ${names.slice(0, MAX_NAMES).join(', ')}${others}`;
+    return [`Guests in this room: ${names.slice(0, MAX_NAMES).join(', ')}${others}`, ...further].join('\n');
   }
 }

@@ -263,6 +263,8 @@ function openGroupConversation(
   const name = `#${called.join('-')}~${number}`;
   const room = known ?? newRoom(conversations, { name, entry: 'invited', shows: 'all', owner: 0, of });
   room.begunBy ??= sender.index;
+  if (conversations.hasVersion13 && missing.some(({ index }) => conversations.guests.has(index)))
+    room.topic = '';
   const lines = missing.map((person) => enter(conversations, room, person, sender));
   for (const person of missing) announceIfGuest(conversations, room, person, sender);
   // All participants are members from the first line on.

@@ -51,7 +51,9 @@ function mayRead(
   if (conversation.kind === 'pair') return conversation.people.has(account);
   const membership = conversation.memberships.get(account);
   if (membership?.kind !== 'member' || wasBlocked(conversations, account, line, id)) return false;
-  return id >= membership.from;
+
+  const isGuestInGroup = conversation.of !== null && conversations.guests.has(account);
+  return id >= (isGuestInGroup && conversations.hasVersion13 ? membership.since : membership.from);
 }
 
 /** What the account sees of a line; null: nothing. An edit or deletion is visible if its message is. */

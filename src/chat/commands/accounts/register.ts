@@ -20,7 +20,7 @@ import {
   signUpChanges,
   type NewAccount,
 } from '../../rules/new-accounts.ts';
-import { mayInviteGuest, refuseIfSignUpIsOpen } from '../../rules/guests.ts';
+import { mayInviteGuest, refuseIfSignUpIsOpen, refuseIfWelcomeRoom } from '../../rules/guests.ts';
 import { refuseIfNoSpaceForLine } from '../../rules/limits.ts';
 import { addMember, guestLine, roomLine } from '../../rules/rooms.ts';
 import { digest, optional, text } from '../../schema/field.ts';
@@ -82,9 +82,10 @@ function admitGuest(
 ): readonly Change[] | Decision<never> {
   if (guestRoom === undefined) return [];
 
-  // The room may be gone by now.
+  // The room may be gone by now, or have become a welcome room.
   const room = state.conversations.table.get(guestRoom);
   if (room?.kind !== 'room' || !mayInviteGuest(room, inviter)) return refuse('no-invitation', '');
+  if (refuseIfWelcomeRoom(state, room) !== null) return refuse('no-invitation', '');
 
   const { roomMembers } = state.conversations.limits;
   if (room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);

@@ -34,7 +34,7 @@ import type { AccountIndex, MessageId } from '../../ids.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { replyTo } from '../messages/reply.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
-import { findKnown } from '../../state/guests.ts';
+import { findPartner } from '../../state/guests.ts';
 
 /** The fraction by which files may exceed their limit until older ones have been removed. */
 const MAX_OVERSHOOT = 1 / 8;
@@ -152,7 +152,7 @@ export function sendTo(
     return withSharedReply(said);
   }
 
-  const recipient = findKnown(state, caller.index, to);
+  const recipient = findPartner(state, caller.index, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   return sendDirect(state, caller, recipient, NOT_A_REPLY, text);
 }

@@ -172,6 +172,7 @@ const REASONS: Partial<Record<Refusal, FailureReason>> = {
   'operators-write': 'read-only',
   'no-person': 'no-recipient',
   'no-conversation': 'stranger',
+  'guests-separated': 'stranger',
   'blocked-by': 'blocked',
 };
 

@@ -4,12 +4,13 @@
  */
 
 import type { MessageId } from '../../ids.ts';
-import { defineCommand, refuse, isRefusal, type Decision } from '../../rules/command.ts';
+import { defineCommand, isRefusal, type Decision } from '../../rules/command.ts';
+import { refuseDirect } from '../../rules/guests.ts';
 import { refusePosting } from '../../rules/rooms.ts';
 import { message, text } from '../../schema/field.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { isBlocked, otherSide } from '../../state/conversation.ts';
+import { otherSide } from '../../state/conversation.ts';
 import { MessageMetadata } from '../../state/message-metadata.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -44,14 +45,16 @@ export function refuseIfCannotWrite(
   caller: Readonly<Account>,
   { conversation }: OwnMessage,
 ): Decision<never> | null {
-  if (conversation.kind === 'room') return refusePosting(conversation, caller);
+  if (conversation.kind === 'room') return refusePosting(state, conversation, caller);
 
   // An import can put the caller's message into the direct conversation of two others. Both then read it.
   const readers = isThirdAuthor(state, conversation, caller.index)
     ? [conversation.first, conversation.second]
     : [otherSide(conversation, caller.index)];
-  const blocker = readers.find(({ account }) => isBlocked(state, account, caller.index));
-  return blocker === undefined ? null : refuse('blocked-by', blocker.name);
+  const refusals = readers.map(({ account, name }) =>
+    refuseDirect(state, caller.index, { index: account, name }),
+  );
+  return refusals.find((it) => it !== null) ?? null;
 }
 
 /** Replaces the text, and marks the message as edited. A notice stays one, so that bots don't answer it. */

@@ -89,7 +89,7 @@ export function replyTo(
     return sendDirect(state, caller, recipient, replyTarget, text);
   }
 
-  const refusal = refusePosting(conversation, caller);
+  const refusal = refusePosting(state, conversation, caller);
   if (refusal !== null) return refusal;
 
   const { name, index } = conversation;

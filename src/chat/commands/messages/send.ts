@@ -7,12 +7,12 @@ import {
   changeNothing,
   defineCommand,
   done,
-  refuse,
   isRefusal,
   type Decision,
   type CommandSource,
 } from '../../rules/command.ts';
 import { SEEN_EXTENSION, readingOnlySeen, seenLine, type Seen } from '../../rules/crossed-posts.ts';
+import { refuseDirect } from '../../rules/guests.ts';
 import { refusePostingBot, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, checkUnreadQuota, refuseIfMailboxFull } from '../../rules/limits.ts';
 import type { TextInPlace } from '../../bytes/byte-writer.ts';
@@ -25,13 +25,12 @@ import {
 import { name, textInPlace, whole } from '../../schema/field.ts';
 import { fault, type Fault } from '../../schema/line.ts';
 import type { MessageId } from '../../ids.ts';
-import { isBlocked } from '../../state/conversation.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { onlineConnection } from '../../state/presence.ts';
 import type { Account, ConnectionRef } from '../../state/records.ts';
 import type { ChatResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { findKnown } from '../../state/guests.ts';
+import { findPartner } from '../../state/guests.ts';
 
 export interface Send {
   /** A name, an account ID, or a room. */
@@ -56,7 +55,7 @@ function decideSend(
   const clockUpdate = clockUpdateFor(state, source.at.node, wallTimeMs);
   if (to.startsWith('#')) return sendToRoom(state, sender, to, text, clockUpdate);
 
-  const recipient = findKnown(state, sender.index, to);
+  const recipient = findPartner(state, sender.index, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   return sendDirect(state, sender, recipient, NOT_A_REPLY, text, clockUpdate);
 }
@@ -71,9 +70,8 @@ export function sendDirect(
   clockUpdate: ClockUpdate = null,
 ): Decision<never> {
   // The recipient must accept messages from the sender. A posting bot accepts none.
-  const botRefusal = refusePostingBot(state, recipient);
-  if (botRefusal !== null) return botRefusal;
-  if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
+  const refusal = refusePostingBot(state, recipient) ?? refuseDirect(state, sender.index, recipient);
+  if (refusal !== null) return refusal;
 
   // There must be space, and one sender may fill only a part of it with unread messages.
   const full =

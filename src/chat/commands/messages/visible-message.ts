@@ -1,8 +1,9 @@
 /* Helpers for commands that refer to a message by its ID, such as `reply`, `react` and `pin`. */
 
 import { isRefusal, refuse, type Decision } from '../../rules/command.ts';
+import { refuseDirect, refuseIfSeparatedIn } from '../../rules/guests.ts';
 import type { MessageId } from '../../ids.ts';
-import { isBlocked, otherSide, type Conversation } from '../../state/conversation.ts';
+import { otherSide, type Conversation } from '../../state/conversation.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { isText, type LineHead } from '../../state/messages/message-codec.ts';
 import type { Account } from '../../state/records.ts';
@@ -43,7 +44,7 @@ export function findVisibleMessage(
 
 /**
  * Looks up a message that the account may react to or pin. Unlike `findVisibleMessage`, it refuses a deleted
- * message, and a direct message if the other user has blocked the account.
+ * message, and one whose reader has blocked the account or was separated from it.
  */
 export function findReactableMessage(
   state: ChatState,
@@ -55,11 +56,10 @@ export function findReactableMessage(
   const { conversation, isDeleted } = visible;
   if (isDeleted) return refuse('deleted-message', `${message}`);
 
-  if (conversation.kind === 'pair') {
-    const other = otherSide(conversation, caller.index);
-    if (isBlocked(state, other.account, caller.index)) return refuse('blocked-by', other.name);
-  }
-  return visible;
+  if (conversation.kind === 'room') return refuseIfSeparatedIn(state, conversation, caller.index) ?? visible;
+
+  const { account, name } = otherSide(conversation, caller.index);
+  return refuseDirect(state, caller.index, { index: account, name }) ?? visible;
 }
 
 /** Whether `findVisibleMessage` finds the message for this account. */

@@ -20,7 +20,7 @@ import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { guestOutcome, guestReplies, type Exposure } from '../../rules/guests.ts';
+import { guestOutcome, guestReplies, refuseIfWelcomeRoom, type Exposure } from '../../rules/guests.ts';
 import { findKnown, isGuest } from '../../state/guests.ts';
 
 /**
@@ -79,6 +79,8 @@ export function findInvitee(
   if (refusal !== null) return refusal;
   if (isGuest(state, invitee.index) && !isOperatorOf(room, caller.index))
     return refuse('operators-admit', invitee.name);
+  const welcomeRefusal = isGuest(state, invitee.index) ? refuseIfWelcomeRoom(state, room) : null;
+  if (welcomeRefusal !== null) return welcomeRefusal;
   if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
   if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);
 

@@ -147,7 +147,14 @@ function reopenGroup(
 
   const introduction = toAdd.length === 0 ? null : refuseIntroduction(state, people);
   const refusal = introduction ?? refuseIfInTooManyGroups(state, caller, toAdd);
-  return refusal ?? addMembers(state, caller, group.index, group.name, toAdd);
+  if (refusal !== null) return refusal;
+
+  // The topic may have been set while a returning guest was absent. Its line stays in the members' history.
+  const opening = addMembers(state, caller, group.index, group.name, toAdd);
+  const hidesTopic =
+    state.rules >= VERSION_WITH.separatedGuests && toAdd.some(({ index }) => isGuest(state, index));
+  if (!hidesTopic || group.topic === '') return opening;
+  return { ...opening, changes: [{ kind: 'setTopic', room: group.index, topic: '' }, ...opening.changes] };
 }
 
 /**

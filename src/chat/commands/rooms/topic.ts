@@ -62,7 +62,7 @@ export const topic = defineCommand('topic', {
     if (!isOperatorOf(room, caller.index)) {
       if (room.topics === 'operators') return refuse('not-an-operator', room.name);
       // Every member sees a new topic like a message, so it needs the right to post.
-      const refusal = refusePosting(room, caller);
+      const refusal = refusePosting(state, room, caller);
       if (refusal !== null) return refusal;
     }
 

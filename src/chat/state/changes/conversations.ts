@@ -52,6 +52,7 @@ import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
 import { keepsAbandonedRooms } from '../when-full.ts';
 import { revokeKnownInvitations } from '../leavers-invitations.ts';
+import { dropInvitation } from './people.ts';
 import { canTakePart } from '../posting-bots.ts';
 import { guestsWithEntryIn, isConfined, isGuest } from '../guests.ts';
 
@@ -406,8 +407,9 @@ export function setMembership(
   const wasOrIsVisible = [before, membership].some((it) => it?.kind === 'member' || it?.kind === 'invited');
   if (wasOrIsVisible || !isGuest(state, account)) state.pendingChanges.marks(account, index);
 
-  // The list of rooms has the number of guests, which no line reports.
-  if (isMember !== wasMember && isGuest(state, account)) state.pendingChanges.roomSettings(index);
+  // The list of rooms has the present and the invited guests, whom no line reports.
+  if (wasOrIsVisible && before?.kind !== membership?.kind && isGuest(state, account))
+    state.pendingChanges.roomSettings(index);
 
   // A guest who is removed or banned must not return under another name.
   if (membership?.kind === 'barred' || membership?.kind === 'banned')
@@ -446,9 +448,8 @@ function settleGuestInvitations(state: ChatState, index: ConversationIndex, invi
   // A deletion and `make-guest` have ended all of them already, and affect too many rooms for a search.
   if (isConfined(state, inviter)) return;
 
-  const { invitations, invitationsBy } = state.people;
-  const links = invitationsBy.of(inviter).filter(({ guestRoom }) => guestRoom === index);
-  for (const { number } of links) invitations.delete(number);
+  const links = state.people.invitationsBy.of(inviter).filter(({ guestRoom }) => guestRoom === index);
+  for (const { number } of links) dropInvitation(state, { number });
 
   for (const guest of guestsWithEntryIn(state, room)) {
     const entry = membershipIn(state, room, guest);

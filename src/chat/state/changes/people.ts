@@ -102,13 +102,21 @@ export function setRegistration(
   people.registration = registration;
 }
 
-export function setInvitation({ people }: ChatState, { invitation }: { invitation: Invitation }): void {
+export function setInvitation(state: ChatState, { invitation }: { invitation: Invitation }): void {
+  const { people } = state;
   people.invitations.set(invitation);
+  reportGuestLink(state, invitation);
   people.invitationsEver = Math.max(people.invitationsEver, invitation.number);
 }
 
-export function dropInvitation({ people }: ChatState, { number }: { number: number }): void {
-  people.invitations.delete(number);
+export function dropInvitation(state: ChatState, { number }: { number: number }): void {
+  reportGuestLink(state, state.people.invitations.get(number));
+  state.people.invitations.delete(number);
+}
+
+/** The list of rooms has the number of guests who can sign up for each. */
+function reportGuestLink({ pendingChanges }: ChatState, invitation: Invitation | undefined): void {
+  if (invitation?.guestRoom !== undefined) pendingChanges.roomSettings(invitation.guestRoom);
 }
 
 export function appendAudit({ people, rules }: ChatState, { entry }: { entry: AuditEntry }): void {

@@ -1,9 +1,9 @@
 /* The lines in replies to operators about what a guest can see. */
 
 import { runView } from '../../../base/run-view.ts';
-import { EXPOSURES } from '../../../chat/rules/guests.ts';
+import { EXPOSURES, exposureOf } from '../../../chat/rules/guests.ts';
+import { describeOtherGuests, describeOthersOfLink, otherGuestsOf } from '../../../chat/text/other-guests.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
-import { counted } from '../../../chat/views/query.ts';
 
 type Lines = readonly string[];
 
@@ -16,8 +16,11 @@ export function describeGuestInvitation(roomName: string, views: PeopleViews): L
 
   const closed =
     'WARNING: No invitation works while sign-up is closed. To allow it: npx --no conclave users registration invited';
+  const others = describeOthersOfLink(room);
   return [
-    `It makes a guest of ${room.name}, who ${EXPOSURES[room.exposure]}.`,
+    `It makes a guest of ${room.name}, who ${EXPOSURES[exposureOf(room.shows, room.guests)]}.`,
+    ...(others === '' ? [] : [`They will meet ${others}.`]),
+    ...(room.isWelcome ? [`WARNING: Every new member joins ${room.name}, and will meet the guest.`] : []),
     ...(views.registration === 'closed' ? [closed] : []),
     ...(views.access.isSsoRequiredOfAll ? ['WARNING: No invitation works under "sso require all".'] : []),
     ASK_DOCTOR,
@@ -34,9 +37,13 @@ export async function describeNewGuest(
   if (person === null) return [];
 
   const conversations = await runView(views.guests.conversationsOf(person.account));
-  const listed = conversations.map(({ name, otherGuests }) =>
-    otherGuests === 0 ? `  ${name}` : `  ${name}, with ${counted(otherGuests, 'other guest')}`,
-  );
+  const listed = conversations.map((it) => {
+    const others = describeOtherGuests(otherGuestsOf(it, [person.name]));
+    if (others === '') return `  ${it.name}`;
+    return it.name.startsWith('#')
+      ? `  ${it.name}, with other guests: ${others}`
+      : `  ${it.name}, who is a guest too`;
+  });
   const remaining =
     conversations.length === 0
       ? [`${person.name} has no conversation. A moderator can add them to one.`]

@@ -68,6 +68,7 @@ const waysIn = async ({ registration, access, guests, provider }: PeopleViews): 
     guests: {
       providerAdmits: provider === null || provider.only === '' ? undefined : chosenOnly(provider),
       needProvider: access.isSsoRequiredOfAll,
+      welcomeRooms: guests.welcomeRooms,
     },
   }),
 });

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
-import { guestsAmong, isGuest, isGuestUser } from '../model/guests.ts';
+import { expectedReaders, guestsAmong, isGuest, isGuestUser } from '../model/guests.ts';
 import { shownName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
@@ -49,7 +49,13 @@ export function GuestNotice({ to, session, isWriting, id }: GuestNoticeProps): J
 
 function noticeText(state: ChatState, to: readonly string[], n: number): string {
   const [first = ''] = to;
-  if (isRoom(first)) return say(isDirectOrGroup(state, first) ? 'guestsInGroup' : 'guestsInRoom', { n });
+  if (isRoom(first)) {
+    const expected = expectedReaders(state.rooms.get(keyOf(first)));
+    const present = say(isDirectOrGroup(state, first) ? 'guestsInGroup' : 'guestsInRoom', {
+      n: n - expected,
+    });
+    return [n > expected && present, expected > 0 && say('guestsExpected')].filter(Boolean).join(' ');
+  }
 
   const guests = to.filter((name) => isGuest(state.people, name));
   return say('areGuests', { n, names: formatList(guests.map((name) => shownName(state.people, name))) });

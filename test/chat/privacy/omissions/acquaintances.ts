@@ -1,5 +1,6 @@
 /*
- * Whom a guest may know of: the people with whom it shares a conversation. Everybody else is a "stranger".
+ * Whom a guest may know of: the members with whom it shares a conversation, and the guests with whom it shares a
+ * room. Everybody else is a "stranger".
  * This file reads the first twin's stored records, and hides the strangers from the second twin.
  *
  * Omitting a stranger would shift the indexes of later accounts. So the twins differ in three other ways:
@@ -43,6 +44,8 @@ export class Acquaintances {
   readonly #known: ReadonlySet<string>[] = [];
   /** The names that the guest may read. History shows those of former members too. */
   readonly #readable = new Set([OBSERVER]);
+  /** Those with whom it has had a direct conversation, which it keeps after a separation. */
+  readonly #partners = new Set<string>();
   readonly #everMembers = new Map<Conversation, Set<string>>();
   /** The conversations in which the guest is a member or is invited. Null before it is observed. */
   #admittedTo: readonly Conversation[] | null = null;
@@ -73,7 +76,9 @@ export class Acquaintances {
       if (!isMember(outline, guest)) continue;
 
       this.#checkAdmission(step, conversation, members);
-      for (const name of members) known.add(name);
+      const isRoom = conversation.kind === 'room' && outline.participants.length === 0;
+      for (const name of members) if (isRoom || !this.#isGuest(name)) known.add(name);
+      if (conversation.kind === 'pair') for (const name of members) this.#partners.add(name);
       for (const name of outline.settings?.shows === 'all' ? everMembers : members) this.#readable.add(name);
     }
     this.#known.push(known);
@@ -82,6 +87,10 @@ export class Acquaintances {
     this.#admittedTo = this.#conversations.all.filter(
       ({ outline }) => isMember(outline, guest) || outline.statuses[guest]?.kind === 'invited',
     );
+  }
+
+  #isGuest(name: string): boolean {
+    return this.#machine.people().byName(name)?.isGuest === true;
   }
 
   /** A wrongly accepted `join` or message would excuse itself, because the guest then may know more. */
@@ -125,7 +134,8 @@ export class Acquaintances {
   #withMissingNames(step: Step, at: number, report: (difference: string) => void): Step {
     if (step.kind !== 'line' || TAKES_FORMER_NAMES.test(step.line)) return step;
 
-    const isHidden = (field: string): boolean => this.#readable.has(field) && !this.#knows(field, at);
+    const isHidden = (field: string): boolean =>
+      this.#readable.has(field) && !this.#knows(field, at) && !this.#partners.has(field);
     const fields = step.line.split('|');
     if (fields.some(isHidden)) report('request about a former or future acquaintance');
     return { ...step, line: fields.map((it) => (isHidden(it) ? aliasOf(it) : it)).join('|') };

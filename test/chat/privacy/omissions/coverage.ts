@@ -13,6 +13,7 @@ const SIGNS: readonly (readonly [situation: string, channel: string, line: RegEx
   ['line of a guest', 'device line', /is here as a guest/],
   ['group conversation', 'device line', /#[\w-]+~\d/],
   ['room with a guest', 'device reply', /guests=/],
+  ['separated guest', 'device reply', /no longer share a room/],
   ['reminder', 'device line', /RemindServ/],
   ['refused login on IRC', 'IRC', / 904 /],
   ['list without a login', 'list (anonymous)', /./],

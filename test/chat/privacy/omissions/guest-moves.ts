@@ -19,6 +19,9 @@ import { EXITS, type User } from './plan.ts';
 import { aimAtPerson, connectAll, typed } from './probes.ts';
 import { ACQUAINTANCE, OUTSIDER, RIVAL, STRANGER, type Stage, type Steps } from './stage.ts';
 
+/** A guest who shares a room with the observer for a while. */
+const FORMER_RIVAL = 'hal';
+
 /** Creates two strangers, and the observer as a guest of one room. The observation then begins. */
 export function* becomeGuest(stage: Stage, user: User): Steps {
   for (const name of [STRANGER, ACQUAINTANCE]) yield* signUp(stage, name);
@@ -126,6 +129,42 @@ export const GUEST_MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
     yield stage.command(owner, { kind: 'talk', names: [RIVAL, OBSERVER] });
     yield* comeAndGo(stage, RIVAL);
     yield* askAbout(stage, RIVAL);
+  },
+
+  *'two guests with two rooms each meet, and are separated'(stage) {
+    const [member] = OTHERS;
+    yield* createRoom(stage);
+    yield* register(stage, FORMER_RIVAL, stage.address);
+    yield* createRoom(stage);
+    yield* admit(stage, FORMER_RIVAL);
+    yield* write(stage);
+
+    // They meet in the observer's second room, and begin a direct and a group conversation.
+    yield* createRoom(stage);
+    const { owner, address: room } = stage;
+    yield* letIn(stage);
+    for (const name of [member, FORMER_RIVAL]) {
+      yield stage.command(owner, { kind: 'invite', room, name });
+      yield stage.command(name, { kind: 'join', room });
+    }
+    yield stage.command(FORMER_RIVAL, { kind: 'send', to: OBSERVER, text: stage.text(), wallTimeMs: 0 });
+    const talk = () => stage.command(member, { kind: 'talk', names: [FORMER_RIVAL, OBSERVER] });
+    yield talk();
+
+    yield stage.command(owner, { kind: 'remove', room, name: FORMER_RIVAL });
+    yield talk();
+    yield* send(stage, 'who|on');
+    yield* comeAndGo(stage, FORMER_RIVAL);
+    const group = stage.rooms.findLast((it) => it.outline.participants.length > 0)?.outline.names[0];
+    yield* send(
+      stage,
+      `members|${group}`,
+      `history|${FORMER_RIVAL}`,
+      `3|${FORMER_RIVAL}|cake`,
+      'people',
+      'who',
+    );
+    yield* askAbout(stage, FORMER_RIVAL);
   },
 
   *'users come and go'(stage) {

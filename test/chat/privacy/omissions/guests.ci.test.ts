@@ -69,6 +69,7 @@ describe('privacy of strangers and rooms from guests', () => {
         'snapshot',
         'line of a guest',
         'group conversation',
+        'separated guest',
         'hidden send',
         'push notification',
         'reminder',

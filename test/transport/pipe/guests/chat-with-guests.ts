@@ -41,8 +41,8 @@ export class ChatWithGuests extends GuardedChat {
   readonly gus: Caller;
   readonly rita: Caller;
 
-  constructor() {
-    super(NEWEST, { files });
+  constructor(version = NEWEST) {
+    super(version, { files });
     this.operate({ kind: 'registration', registration: 'invited' });
     this.operate({ kind: 'grant-admin', name: 'ann' });
 

@@ -1,0 +1,91 @@
+import { describe, expect, it } from 'vitest';
+import { readRoom } from '../../../../src/client/rooms.ts';
+import { NEXT } from '../../../support/next-rules.ts';
+import type { Caller } from '../access/guarded-chat.ts';
+import { CODE, ChatWithGuests, namesOf, pushedDuring, rowsOf } from './chat-with-guests.ts';
+
+const roomFor = (caller: Caller, name: string) => readRoom(rowsOf(caller, `rooms|${name}`)[0]!);
+const linkTo = (guestRoom: string, uses = 1) =>
+  ({ kind: 'invite', key: `key of ${guestRoom} ${uses}`, uses, forMs: 1e9, note: '', guestRoom }) as const;
+
+describe.each([12, NEXT])('admitting a guest under version %i', (version) => {
+  it('names the present and invited guests, and counts the open links', () => {
+    const chat = new ChatWithGuests(version);
+    const { ann } = chat;
+    chat.inviteGuest('hal', '#rival');
+    ann.must('invite|#acme|rita');
+    chat.operate(linkTo('#acme', 2));
+
+    const others = '[they will meet gus, rita (invited) and up to 2 guests who sign up by link]';
+    expect(ann.must('invite|#acme|hal').reply).toContain(others);
+    expect(ann.must(`admin|invite-guest|${CODE}|#acme`).reply).toContain(
+      others.replace(' and', ', hal (invited) and'),
+    );
+  });
+
+  it('tells members of expected guests at once, moderators their names, and guests neither', () => {
+    const chat = new ChatWithGuests(version);
+    const { ann, ben, gus } = chat;
+    expect(pushedDuring(ben, () => ann.must('invite|#acme|rita'))).toContain('!changed|');
+    expect(pushedDuring(ben, () => chat.operate(linkTo('#acme', 3)))).toContain('!changed|');
+
+    const counts = { guests: 1, invitedGuests: 1, guestSignUps: 3 };
+    expect(roomFor(ann, '#acme')).toMatchObject({ ...counts, guestNames: ['gus', 'rita'] });
+    expect(rowsOf(ben, 'rooms|#acme')[0]).toMatch(/;guests=1;invited-guests=1;guest-sign-ups=3\|$/);
+    expect(rowsOf(gus, 'rooms|#acme')[0]).toMatch(/;guests=1\|$/);
+  });
+
+  it('expects an absent guest of a group conversation only while they would read its history', () => {
+    const { ben, gus } = new ChatWithGuests(version);
+    const [group] = /#[\w-]+~\d+/.exec(ben.must('talk|ann,gus').reply)!;
+    gus.must(`leave|${group}`);
+    expect(roomFor(ben, group).invitedGuests).toBe(version === 12 ? 1 : undefined);
+  });
+});
+
+describe('a welcome room', () => {
+  it('takes no guest by addition, invitation or link', () => {
+    const chat = new ChatWithGuests(NEXT);
+    chat.ann.must('create|#help|all');
+    chat.operate({ kind: 'welcome', rooms: '#general #HELP' });
+
+    for (const room of ['#general', '#help']) {
+      for (const line of [`add|${room}|gus`, `invite|${room}|gus`, `admin|invite-guest|${CODE}|${room}`])
+        expect(chat.ann.ask(line), line).toBe('welcome-room');
+      expect(chat.tryOperate(linkTo(room))).toBe('welcome-room');
+      expect(roomFor(chat.ann, room).isWelcome).toBe(true);
+    }
+  });
+
+  it('takes no guest who was invited before the room got its name', () => {
+    const chat = new ChatWithGuests(NEXT);
+    chat.ann.must('invite|#acme|rita', `admin|invite-guest|${CODE}|#acme`);
+    chat.ann.must('room|#general|name|#old', 'room|#old|name|#older', 'room|#acme|name|#general');
+
+    expect(chat.rita.ask('join|#general')).toBe('welcome-room');
+    expect(chat.device().ask(`register|${CODE}|hal|secret`)).toBe('no-invitation');
+    expect(chat.machine.people().guests.welcomeRooms).toMatchObject([
+      { name: '#general', guestNames: ['gus', 'rita'] },
+    ]);
+  });
+
+  it('cannot be a room that has or expects guests', () => {
+    const chat = new ChatWithGuests(NEXT);
+    chat.ann.must('create|#invited', 'invite|#invited|gus', 'create|#linked');
+    chat.operate(linkTo('#linked'));
+
+    for (const room of ['#acme', '#invited', '#linked'])
+      expect(chat.tryOperate({ kind: 'welcome', rooms: `#general ${room}` }), room).toBe('room-has-guests');
+  });
+
+  it('loses a member who is made a guest, even its owner, who keeps the other rooms', () => {
+    const chat = new ChatWithGuests(NEXT);
+    chat.ben.must('create|#help|all');
+    chat.sam.must('join|#help');
+    chat.operate({ kind: 'welcome', rooms: '#general #help' });
+    chat.operate({ kind: 'make-guest', name: 'ben' });
+
+    expect(namesOf(chat.logIn('ben'), 'rooms')).toEqual(['#acme']);
+    expect(roomFor(chat.sam, '#help')).toMatchObject({ role: 'owner', members: 1 });
+  });
+});
