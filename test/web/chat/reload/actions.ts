@@ -2,7 +2,12 @@
 
 import { COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
-import { listedConversations, loadedLine } from '../../../../src/web/chat/model/conversation.ts';
+import {
+  isRoom,
+  keyOf,
+  listedConversations,
+  loadedLine,
+} from '../../../../src/web/chat/model/conversation.ts';
 import { search } from '../../../../src/web/chat/navigation/search.ts';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
@@ -10,6 +15,7 @@ import type { Dice } from '../../../chat/privacy/dice.ts';
 import { writeOnBadLink } from './bad-link.ts';
 import { COMMON_WORD, NAMES, ROOMS, type CommandDraw } from './commands.ts';
 import { readThreads } from './reading-threads.ts';
+import type { Place } from './screen.ts';
 import { copiesOf, loadedLines } from './shown.ts';
 import type { World } from './world.ts';
 
@@ -18,6 +24,11 @@ const HOUR_MS = 3_600_000;
 const LINES_FOR_AN_EXCERPT = 160;
 /** About as many as the page needs to load its lists and the open conversation. */
 const RACED_ROUND_TRIPS = 30;
+
+const LEFT_UNREAD = 'a message is unread in the conversation that the user has just left';
+const LOST_BOT = 'a room has lost an imported bot';
+/** What the actions must achieve in some run. */
+export const ACTION_OUTCOMES = [LEFT_UNREAD, LOST_BOT];
 
 /** An action gets its own dice. `mine` draws commands of the page's user. */
 type Action = (world: World, dice: Dice, mine: CommandDraw) => unknown;
@@ -53,6 +64,29 @@ export const ACTIONS = {
   },
 
   'open Activity': ({ page }, dice) => page.screen.go({ kind: dice.pick('activity', 'threads', 'list') }),
+
+  /** A message reaches the page after the user has left its conversation, and before the next render. */
+  'leave as a message arrives': async (world, dice, mine) => {
+    const { cluster, browser } = world;
+    const name = mine.conversation();
+    browser.hasFocus = true;
+    world.page.screen.go({ kind: 'conversation', name, thread: 0 });
+    if (!(await world.check())) return;
+
+    const { page } = world;
+    const sender = isRoom(name) ? dice.pick(...NAMES) : name;
+    const to = isRoom(name) ? name : page.user;
+    const isSent = world.apply(sender, { kind: 'send', to, text: mine.text(), wallTimeMs: 0 });
+    cluster.endBatch();
+    browser.send();
+
+    page.screen.go(
+      dice.pick<Place>({ kind: 'list' }, { kind: 'conversation', name: mine.room(), thread: 0 }),
+    );
+    await browser.receive();
+    await world.check();
+    if (isSent && page.state.conversations.get(keyOf(name))?.unread === 1) world.note(LEFT_UNREAD);
+  },
 
   'open a thread': (world, dice) => {
     const { page } = world;
@@ -201,6 +235,35 @@ export const ACTIONS = {
     if (name !== undefined) world.page.screen.go({ kind: 'conversation', name, thread: 0 });
     await world.browser.exchange();
     world.applyAll([world.draw(dice).importBatch(first)], dice);
+  },
+
+  /** An import adds a webhook's bot to the user's room. No line there reports the webhook's deletion. */
+  'delete an imported bot': async (world, dice) => {
+    const { cluster } = world;
+    const [owner, room, name] = [dice.pick(...NAMES), '#builds', 'build'];
+    world.apply(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
+    world.applyAll(
+      [{ kind: 'operate', operator: 'root', command: { kind: 'hook', room, name, key: 'k2' } }],
+      dice,
+    );
+
+    const members = [world.page.user, `${name}-bot`]
+      .flatMap((it) => cluster.accountOf(it) ?? [])
+      .map((account) => ({ account, rank: 'member' as const }));
+    const isImported = world.apply('', {
+      kind: 'bring',
+      origin: 'slack T1 builds',
+      beginning: { kind: 'room', name: '#old-builds', topic: '', aside: '' },
+      after: 0,
+      authors: [],
+      lines: [],
+      opening: { members, entry: 'open', shows: 'all', writes: 'all', topics: 'all' },
+    });
+    if (!(await world.check())) return;
+
+    const isDeleted = world.apply(owner, { kind: 'unhook', room, name });
+    await world.check();
+    if (isImported && isDeleted && members.length === 2) world.note(LOST_BOT);
   },
 
   /** Changes the address or the display name of a room that the page lists, even if only as an invitation. */

@@ -7,6 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { withConfirmedLine, withNewLine } from '../../../../src/web/chat/model/chat-state.ts';
 import { linesOf } from '../../../../src/web/chat/model/conversation.ts';
 import { withOlderLines } from '../../../../src/web/chat/model/history.ts';
+import { NOTHING_VISIBLE } from '../../../../src/web/chat/model/reading.ts';
 import { returns } from '../../../../src/web/chat/session/attention.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
@@ -57,6 +58,13 @@ it('does not count a line that has just arrived on the screen when a read mark b
   page.session.state.change((state) => withNewLine(withNewLine(state, first!, 'seen'), second!, 'seen'));
   page.session.marks.onNotice('#hall', first!.id);
   expect(hall()).toMatchObject({ unread: 0, readUpTo: first!.id });
+});
+
+it('counts a line that has just arrived on the screen when the user leaves before the view reports it', async () => {
+  const { page, hall, missing } = await reportWithMissingLine();
+  page.session.state.change((state) => withNewLine(state, missing, 'seen'));
+  page.tab.setView(null, NOTHING_VISIBLE);
+  expect(hall().unread).toBe(1);
 });
 
 it('keeps a loaded post when its confirmation arrives later', async () => {

@@ -72,6 +72,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   operate: 6,
   'open a conversation': 7,
   'open a room': 3,
+  'leave as a message arrives': 2,
   'open Activity': 3,
   'open a thread': 5,
   'follow a link': 3,

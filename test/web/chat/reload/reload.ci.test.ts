@@ -34,6 +34,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { randomRuns } from '../../../support/test-depth.ts';
+import { ACTION_OUTCOMES } from './actions.ts';
 import { BAD_LINK_OUTCOMES } from './bad-link.ts';
 import { STEP_KINDS, plans } from './plan.ts';
 import { THREAD_OUTCOMES } from './reading-threads.ts';
@@ -112,9 +113,14 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
     text.startsWith('shown: ') ? text.slice('shown: '.length) : [],
   );
   return [
-    ...[...STEP_KINDS, ...NOTICES, ...DELAYED, ...BAD_LINK_OUTCOMES, ...THREAD_OUTCOMES].filter(
-      (situation) => !reached.has(situation),
-    ),
+    ...[
+      ...STEP_KINDS,
+      ...NOTICES,
+      ...DELAYED,
+      ...ACTION_OUTCOMES,
+      ...BAD_LINK_OUTCOMES,
+      ...THREAD_OUTCOMES,
+    ].filter((situation) => !reached.has(situation)),
     ...Object.keys(SHOWN).filter((situation) => !shown.some((text) => SHOWN[situation]!.test(text))),
   ];
 }
