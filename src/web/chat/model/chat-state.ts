@@ -368,7 +368,10 @@ function withChat(local: Conversation, summary: Chat, me: string): Conversation 
     (line) => line.id > summary.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
   const estimate = hasReadFurther ? local.unread : summary.unread + newLines.length;
-  const unread = unreadIn(conversation, me) ?? estimate;
+
+  // Reading further can only lower an exact count. The loaded lines may include some that were removed.
+  const max = isSummaryBehind || summary.unread >= MAX_COUNTED ? Infinity : summary.unread;
+  const unread = Math.min(unreadIn(conversation, me) ?? estimate, max);
   return {
     ...conversation,
     unread,

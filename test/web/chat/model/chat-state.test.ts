@@ -67,3 +67,15 @@ it('starring a room and changing its permissions update the state at once', () =
     topics: 'operators',
   });
 });
+
+it('does not count loaded messages that were removed during a disconnection, together with the read mark', () => {
+  const signedIn = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
+  const loaded = [line(10, 'ben'), line(11, 'ben'), line(14, 'ben')].reduce<ChatState>(
+    (state, next) => withNewLine(state, next, 'elsewhere'),
+    signedIn,
+  );
+  const before = withChats(loaded, [chat('read=10;unread=2')], loaded);
+
+  // Only line 14 is left.
+  expect(roomIn(withChats(before, [chat('read=0;unread=1')], before))?.unread).toBe(1);
+});
