@@ -16,9 +16,12 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { hasMemberRights, isGuestWithoutRooms } from '../model/guests.ts';
+import { isMemberOf } from '../model/membership.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
 import { unreadCounts } from '../model/unread.ts';
 import type { Drafts } from '../session/drafts.ts';
+import { useStore } from '../session/store.ts';
 import { namesIn, placeOf, type UnsentPlaces } from '../session/unsent.ts';
 import { IconButton } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
@@ -54,16 +57,20 @@ interface ConversationSectionsProps {
   readonly onDialog: (dialog: HeadingDialog) => void;
 }
 
-/** Lists these conversations too. A message can be unsent in one that the user has left, or just begun. */
+/** Lists these conversations too, even if the user has left them, closed them, or only just begun them. */
 function listedWith(
   state: ChatState,
   open: string | null,
   names: readonly string[],
 ): readonly Conversation[] {
   const listed = unclosedConversations(state, open);
-  const missing = names.filter((key) => !listed.some(({ name }) => keyOf(name) === key));
-  return [...listed, ...missing.map(newConversation)];
+  const missing = [...new Set(names)].filter((key) => !listed.some(({ name }) => keyOf(name) === key));
+  return [...listed, ...missing.map((key) => state.conversations.get(key) ?? newConversation(key))];
 }
+
+/** Whether the user can still send or delete a draft there. Otherwise its row would stay for good. */
+const canFinishDraft = ({ people, rooms }: ChatState, key: string): boolean =>
+  isMemberOf(rooms.get(key)) || (people.has(key) && !isDeactivated(people, key));
 
 /** Returns the same state until something changes that the rows show. A loaded quote, say, does not. */
 export function useRowsState(state: ChatState): ChatState {
@@ -78,7 +85,9 @@ export function useRowsState(state: ChatState): ChatState {
 /** It is not rendered again for changes in the rest of the sidebar, such as a key in the search field. */
 export const ConversationSections = memo((props: ConversationSectionsProps): JSX.Element => {
   const { state, current, unsent, listedUnsent, open, drafts, hasUnreadSection, onDialog } = props;
-  const conversations = listedWith(state, open, namesIn(listedUnsent));
+  useStore(drafts.revision);
+  const withDrafts = drafts.places.filter((key) => canFinishDraft(state, key));
+  const conversations = listedWith(state, open, [...namesIn(listedUnsent), ...withDrafts]);
   const unread = hasUnreadSection ? unreadByUrgency(state, conversations) : [];
   const others = hasUnreadSection ? conversations.filter((one) => !isUnread(state, one)) : conversations;
   const { starred, own, rooms, people, archived } = sectionsOf(state, others);

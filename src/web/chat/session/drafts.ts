@@ -170,6 +170,13 @@ export class Drafts {
     return this.of(conversation).trim() !== '' || this.#read(conversation + EDIT_SUFFIX) !== '';
   }
 
+  /** The keys under which this browser has a draft or an edit. */
+  get places(): readonly string[] {
+    const stored = this.#keys().map((key) => key.slice(this.#prefix.length));
+    const names = [...stored, ...this.#written.keys()].map((name) => name.replace(/\|.*/, ''));
+    return [...new Set(names)].filter((name) => this.hasDraft(name));
+  }
+
   saveEdit(conversation: string, edit: Edit | null): void {
     this.#write(conversation + EDIT_SUFFIX, edit === null ? '' : JSON.stringify(edit));
   }
