@@ -11,6 +11,7 @@ import { groupInitials, conversationName } from '../model/names.ts';
 import { matchPeople } from '../model/people-order.ts';
 import type { WholeLine } from '../model/rows.ts';
 import { isBuiltIn, activePeople } from '../model/roles.ts';
+import { resolveMentions } from '../model/typed-mentions.ts';
 import { useMatches } from '../navigation/matches.ts';
 import { useMoves } from '../navigation/open-conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -20,6 +21,7 @@ import { Avatar, Dialog, Field, InputField, isImeKey } from '../ui/elements.tsx'
 import { PersonMark, GuestMark } from '../ui/person-mark.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { Quote } from './message.tsx';
+import { Text } from './text.tsx';
 
 const MAX_SHOWN = 6;
 
@@ -47,6 +49,9 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const preselected = word === '' ? undefined : matches[0];
   const to = matches.includes(chosen) ? chosen : preselected;
 
+  const textsFor = (target: string, resolvedComment: string): readonly string[] =>
+    forwardedTexts(state, line, { to: target, comment: resolvedComment, origin: location.origin });
+
   /** Resolving names may wait for the cluster, and a second Enter meanwhile must not send again. */
   const isSent = useRef(false);
   const isMounted = useIsMounted();
@@ -54,8 +59,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     if (to === undefined || isSent.current) return;
     isSent.current = true;
 
-    for (const text of forwardedTexts(state, line, { to, comment: resolvedComment, origin: location.origin }))
-      session.send({ to, text, about: 0 }, seenUpTo);
+    for (const text of textsFor(to, resolvedComment)) session.send({ to, text, about: 0 }, seenUpTo);
     if (!isMounted()) return;
 
     onClose();
@@ -64,6 +68,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
 
   // If the comment has an ambiguous name, the dialog asks who is meant, and then submits again.
   const question = useNameQuestion(comment, session);
+  const shownComment = resolveMentions(comment.trim(), state.people, question.choices, state.userGroups).text;
   const submit = (event?: Event): void => {
     event?.preventDefault();
     const seenUpTo = session.sender.seenUpTo(to ?? '');
@@ -82,7 +87,6 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   return (
     <Dialog title={say('forward')} onClose={onClose}>
       <form class="stack forward" onSubmit={submit} onKeyDown={onKeyDown}>
-        <Quote line={{ ...line, text: wholeText(line) }} />
         <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
         <div class="targets" role="radiogroup" aria-label={say('conversations')}>
           {matches.map((name) => (
@@ -112,6 +116,15 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           onText={setComment}
         />
         {question.renderLine(submit)}
+        {to === undefined ? (
+          <Quote line={{ ...line, text: wholeText(line) }} />
+        ) : (
+          <div class="forward-preview" role="group" aria-label={say('forwardPreview')} tabIndex={0}>
+            {textsFor(to, shownComment).map((text, at) => (
+              <Text key={at} text={text} id={line.id} />
+            ))}
+          </div>
+        )}
         <FormActions label={say('forward')} disabled={to === undefined} />
       </form>
     </Dialog>

@@ -11,7 +11,8 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import { contentOf } from '../../../chat/text/whole-message.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import type { ChatState } from './chat-state.ts';
-import { keyOf, messageAddress, groupMembersOf } from './conversation.ts';
+import { isRoom, keyOf, messageAddress, groupMembersOf } from './conversation.ts';
+import { OMITTED, withoutEarlierSources } from './earlier-forwards.ts';
 import { guestsAmong } from './guests.ts';
 import { withNames } from './mentions.ts';
 import { shownName } from './names.ts';
@@ -37,19 +38,27 @@ function quoteOf(text: string, maxBytes: number): string {
   for (let maxLength = text.length; ; maxLength = Math.floor(maxLength * 0.8)) {
     // Does not cut a surrogate pair in half.
     const start = text.slice(0, maxLength).replace(/\p{Cs}$/u, '');
-    const lines = (maxLength < text.length ? `${start} …` : text).split('\n');
+    const lines = (maxLength < text.length ? `${start} ${OMITTED}` : text).split('\n');
     const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
     if (encodedBytes(quote) <= maxBytes) return quote;
   }
 }
 
-/**
- * Whether a forward leaves out the names that the page would add, because guests may read it. They must not
- * learn of rooms or people outside their own conversations.
- */
+/** Whether guests may read a forward. They must not learn of rooms or people outside their conversations. */
+function mayReachGuests(state: ChatState, to: string): boolean {
+  if (keyOf(to) === keyOf(state.account?.name ?? '')) return false;
+
+  // A room to which the user has just been added is listed before its number of guests is loaded.
+  const isUnloadedRoom = isRoom(to) && state.conversations.has(keyOf(to)) && !state.rooms.has(keyOf(to));
+  return isUnloadedRoom || guestsAmong(state, [to]) !== 0;
+}
+
+/** Whether a forward leaves out its author and room, because a guest may be unable to read the original. */
 export function hidesSource(state: ChatState, line: WholeLine, to: string): boolean {
-  const knowsSource = [line.conversation, state.account?.name ?? ''].map(keyOf).includes(keyOf(to));
-  return !knowsSource && guestsAmong(state, [to]) !== 0;
+  const room = state.rooms.get(keyOf(to));
+  const showsAllHistory = !isRoom(to) || (room?.talk === null && room.past === 'shown');
+  const allReadOriginal = keyOf(line.conversation) === keyOf(to) && showsAllHistory;
+  return !allReadOriginal && mayReachGuests(state, to);
 }
 
 /**
@@ -64,16 +73,17 @@ export function forwardedTexts(
 ): readonly string[] {
   const { caption } = contentOf(line);
   const isHidden = hidesSource(state, line, to);
-  const author = isHidden ? '…' : shownName(state.people, line.from);
+  const author = isHidden ? OMITTED : shownName(state.people, line.from);
 
-  // The page does not recognize quoted mentions, so it would show their account names.
-  const withDisplayNames = isHidden ? caption : withNames(caption, (name) => shownName(state.people, name));
+  // Members get display names in mentions, because the page does not recognize quoted ones.
+  const words = mayReachGuests(state, to)
+    ? withoutEarlierSources(caption)
+    : withNames(caption, (name) => shownName(state.people, name));
   // An action such as `/me waves` is quoted as `Ann waves`.
-  const body = withDisplayNames.startsWith(ME)
-    ? `${author} ${withDisplayNames.slice(ME.length)}`
-    : withDisplayNames;
+  const body = words.startsWith(ME) ? `${author} ${words.slice(ME.length)}` : words;
 
-  // The quote's first line looks like `**Ann** · #lobby · [time](link)`.
+  // The quote's first line looks like `**Ann** · #lobby · [time](link)`. `withoutEarlierSources` must
+  // recognize it for as long as it is stored.
   const isGroup = groupMembersOf(state, line.conversation) !== null;
   const room = isGroup ? undefined : state.rooms.get(keyOf(line.conversation));
   const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
