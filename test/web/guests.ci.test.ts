@@ -90,4 +90,52 @@ describe('guests (needs Chromium)', () => {
     }
     chat.expectNoFaults(ben);
   });
+
+  it('previews and sends a forward of a forward without the names of the first', async () => {
+    for (const room of ['#globex', '#initech']) await chat.createRoom(room);
+    await chat.createGuest('hal', '#globex');
+    await chat.createGuest('eve', '#initech');
+    await chat.accounts.ask('hal', '3|#globex|/me offers 40k');
+    const ben = await chat.signIn('ben');
+    const openForward = async (): Promise<void> => {
+      await ben.page.locator('.message[data-id]', { hasText: 'offers 40k' }).press('Enter');
+      await button(ben, 'Forward').click();
+    };
+
+    await ben.openConversation('#globex');
+    await openForward();
+    await ben.forwardToNotes();
+    await ben.page.locator('.message blockquote', { hasText: 'hal · #globex' }).waitFor();
+
+    await openForward();
+    await typeInto(ben.page.getByLabel('To a room or a person'), 'initech');
+    await typeInto(ben.page.getByLabel('Comment (optional)'), 'for @eve');
+    const preview = ben.page.getByRole('group', { name: 'What will be sent' });
+    await preview.getByText('@eve').waitFor();
+    const previewed = await preview.textContent();
+    expect(previewed).toContain('… offers 40k');
+    expect(await accessibilityViolations(ben.page)).toEqual([]);
+    await ben.page.keyboard.press('Enter');
+
+    const history = async (): Promise<string> => (await chat.accounts.ask('eve', 'history|#initech')).join();
+    await expect.poll(history).toContain('offers 40k');
+    expect(await history()).not.toMatch(/hal|globex/);
+    await ben.untilShown(previewed!);
+    chat.expectNoFaults(ben);
+  });
+
+  it('does not tell a guest that an unknown name, which may be a user group, notifies nobody', async () => {
+    await chat.createRoom('#support');
+    await chat.createGuest('gwen', '#support');
+    const gwen = await chat.signIn('gwen');
+    await gwen.openConversation('#support');
+
+    await gwen.send('help @oncall');
+    await gwen.page.getByText('Nobody in this room is called @oncall.').waitFor();
+
+    await typeInto(gwen.page.locator('.composer textarea'), 'later @ops please');
+    await button(gwen, 'Send later').click();
+    await gwen.page.getByRole('dialog').getByText('Nobody in this room is called @ops.').waitFor();
+    chat.expectNoFaults(gwen);
+  });
 });

@@ -10,7 +10,7 @@ import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { resolverFor } from '../model/names.ts';
 import { LEVEL_LABELS, unmutedLevels } from '../model/notify-levels.ts';
-import { markedName } from '../model/roles.ts';
+import { markedName, unknownNameText } from '../model/roles.ts';
 import { expandUserGroups, userGroupNamed } from '../model/user-groups.ts';
 import { addOrInvite, guestWarning } from '../rooms/add-people.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
@@ -287,7 +287,10 @@ async function sendDirectMessage(submission: Submission, typed: string, words: s
 
   const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
   if (!isKnown && !(await session.exists(to)))
-    return fail(submission, say('noSuchConversation', { name: to }));
+    return fail(
+      submission,
+      unknownNameText(session.state.value, to, say('noSuchConversation', { name: to })),
+    );
 
   if (words !== '') onPostTo(to, words);
   goTo(submission, to);

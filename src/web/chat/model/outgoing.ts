@@ -19,6 +19,8 @@ import { readSent } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
+import type { RoleState } from './guests.ts';
+import { unknownNameText } from './roles.ts';
 
 /**
  * A message, or a change to one, that the cluster has not confirmed yet. Refused ones are stored in the
@@ -163,18 +165,19 @@ export function refusedBy(
   reply: ClientReply,
   conversationById: ConversationsById,
   explain = refusalSentence,
+  user: RoleState = { account: null, people: new Map() },
 ): Refused | null {
   const message = readSendLine(reply.line, conversationById);
   // `kept` means that the client was closed, and sends the message on its next start.
   if (reply.code === 'ok' || reply.code === 'kept' || message === undefined) return null;
-  return { ...message, why: sendFailureText(reply, message.to) ?? explain(reply.text) };
+  return { ...message, why: sendFailureText(reply, message.to, user) ?? explain(reply.text) };
 }
 
-function sendFailureText({ code, line, text }: ClientReply, to: string): string | null {
+function sendFailureText({ code, line, text }: ClientReply, to: string, user: RoleState): string | null {
   // The client's session expired before the reply came, so nobody knows whether the command ran.
   if (code === 'expired') return say('mayHaveArrived');
   if (text === LOGIN_NEEDED) return say('loginHadEnded');
   if (code === 'not-found' && withoutSeen(line).startsWith('3|'))
-    return say('noSuchConversation', { name: to });
+    return unknownNameText(user, to, say('noSuchConversation', { name: to }));
   return null;
 }

@@ -5,6 +5,7 @@ import type { Person } from '../../../client/people.ts';
 import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, refusalSentence } from './conversation.ts';
+import { isGuestUser, type RoleState } from './guests.ts';
 import { conversationName, shownName } from './names.ts';
 
 type People = ChatState['people'];
@@ -49,13 +50,21 @@ export function accountLabel(person: Person | undefined): string {
   return [personMark(person), role].filter(Boolean).join(' · ');
 }
 
+/** Says that a name is unknown. A guest is told only that, because it may exist outside their rooms. */
+export const unknownNameText = (state: RoleState, name: string, forMembers: string): string =>
+  isGuestUser(state) ? say('unknownToGuest', { name }) : forMembers;
+
 /** A node's refusal as a sentence, with display names. It names the administrators if they can help. */
 export function explainRefusal(state: ChatState, text: string): string {
-  const { reason, limit = '' } = refusalIn(text) ?? {};
+  const { reason, limit = '', subject = '' } = refusalIn(text) ?? {};
   const names = administratorNames(state.people);
   if (names !== '' && reason === 'invitations-by-operators') return say('askToInvite', { names });
   if (names !== '' && reason === 'too-many-invitations') return say('askToRevoke', { names, limit });
   // A signed-in user gets this refusal only for a password link to another account.
   if (reason === 'lost-factor') return say('noLinkAfterLostFactor');
-  return refusalSentence(text, (name) => conversationName(state, name));
+
+  const sentence = refusalSentence(text, (name) => conversationName(state, name));
+  return reason === 'no-person' || reason === 'no-room'
+    ? unknownNameText(state, subject, sentence)
+    : sentence;
 }

@@ -17,6 +17,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf, lineAddress, linesOf } from '../model/conversation.ts';
 import { hasMemberRights } from '../model/guests.ts';
 import { conversationName, resolverFor, shownName } from '../model/names.ts';
+import { unknownNameText } from '../model/roles.ts';
 import { typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Problem } from '../ui/elements.tsx';
@@ -104,7 +105,7 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
   const room = `#${firstGraphemes(typedName(typed), 64)}`;
   const status = (): JSX.Element | string => {
     if (candidates === null || candidates.length === 1) return <Loading text={say('lookingFor', { room })} />;
-    if (candidates.length === 0) return say('noSuchRoom', { room });
+    if (candidates.length === 0) return unknownNameText(state, room, say('noSuchRoom', { room }));
     return say('{name} can mean several conversations.', { name: room.slice(1) });
   };
 
@@ -216,7 +217,7 @@ function explanationFor(name: string, state: ChatState, isListLoaded: boolean): 
 
   if (room === undefined || !isJoinable(room))
     return isListLoaded ? (
-      say('noSuchRoom', { room: title })
+      unknownNameText(state, title, say('noSuchRoom', { room: title }))
     ) : (
       <Loading text={say('lookingFor', { room: title })} />
     );

@@ -15,7 +15,7 @@ import type { RoleState } from '../model/guests.ts';
 import { mayPreview } from '../model/membership.ts';
 import { knownNames } from '../model/names.ts';
 import { colleaguesFirst, matchPeople } from '../model/people-order.ts';
-import { markedName } from '../model/roles.ts';
+import { markedName, unknownNameText } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { requestSearchPage, withSearchPage } from '../session/search-pages.ts';
 
@@ -237,7 +237,7 @@ export function filterWarnings(typed: string, state: SearchState): readonly stri
     if (/^from$/i.test(filter)) {
       // Until the profiles are loaded, the page cannot tell who exists.
       const mayExist = state.people.size === 0 || state.people.has(keyOf(name));
-      return mayExist ? [] : say('nobodyIsCalled', { name });
+      return mayExist ? [] : unknownNameText(state, name, say('nobodyIsCalled', { name }));
     }
 
     const isDate = /^(after|before)$/i.test(filter) && parseUtcTime(name) !== null;

@@ -1,6 +1,7 @@
 /* Ann is a member, and Gina a guest in the open room #acme. The open room #plans has no guests. */
 
 import { describe, expect, it } from 'vitest';
+import { refusalText } from '../../../../src/chat/text/refusals.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -14,7 +15,10 @@ import {
 import { forwardedTexts } from '../../../../src/web/chat/model/forward.ts';
 import { guestsAmong, hasMemberRights, ownRole } from '../../../../src/web/chat/model/guests.ts';
 import { mayPreview } from '../../../../src/web/chat/model/membership.ts';
+import { refusedBy } from '../../../../src/web/chat/model/outgoing.ts';
+import { explainRefusal } from '../../../../src/web/chat/model/roles.ts';
 import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
+import { filterWarnings } from '../../../../src/web/chat/navigation/search.ts';
 import { guestWarning } from '../../../../src/web/chat/rooms/add-people.ts';
 import { leaveWarning } from '../../../../src/web/chat/rooms/conversation-dialogs.tsx';
 
@@ -104,6 +108,21 @@ describe('a forward', () => {
   it('names the author and the open room to members, and within the same room', () => {
     expect(forward('sam')).toContain('**Sam Roth** · #plans');
     expect(forward('#acme', { ...line, conversation: '#acme' })).toContain('**Sam Roth** · #acme');
+  });
+});
+
+describe('an unknown name', () => {
+  it.each<[string, (state: ChatState) => string | undefined]>([
+    ['a search', (state) => filterWarnings('from:zed', state)[0]],
+    ['a refusal', (state) => explainRefusal(state, refusalText('no-person', { subject: 'zed' }))],
+    [
+      'a refused message',
+      (state) =>
+        refusedBy({ line: '3|zed|hi', code: 'not-found', text: '', lines: [] }, {}, undefined, state)?.why,
+    ],
+  ])('in %s may exist outside the rooms of a guest', (_, explain) => {
+    expect(explain(gina)).toBe('zed is not among your rooms or the people in them.');
+    expect(explain(ann)).toMatch(/^No one is called zed|^There is no account zed|^zed does not exist/);
   });
 });
 
