@@ -7,6 +7,7 @@ import {
   type Alignment,
   type Markup,
 } from './inline-markup.ts';
+import { withoutLiteralMarks } from './literal-mark.ts';
 
 /*
  * Parses the markup of messages, a subset of Markdown. Ambiguous markup stays plain text, because smileys,
@@ -232,8 +233,9 @@ export const ME = '/me ';
 type UnitWriter = (unit: string, isMention: boolean) => string;
 
 /**
- * Returns a message as one line without markup, for previews and notifications. A file is shown as its name,
- * and an action begins with `*`.
+ * Returns a message as one line of plain text, for previews and notifications. Markup that only emphasizes is
+ * dropped, and markup that changes the meaning gets signs. A file is shown as its name, and an action begins
+ * with `*`.
  */
 export const plainText = (text: string, writeUnit: UnitWriter = (unit) => unit): string =>
   text.startsWith(ME)
@@ -248,43 +250,69 @@ function withoutMarkup(text: string, writeUnit: UnitWriter): string {
   return caption === '' ? names : `${words} (${names})`;
 }
 
-/** Collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it. */
-const inOneLine = (text: string): string => text.replaceAll(/[^\S\ufeff]+/g, ' ').trim();
+/**
+ * Joins lines, and collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it.
+ * Lines that would run together, as in `Do not` above `Deploy on Monday`, get a dot between them.
+ */
+function inOneLine(text: string): string {
+  const lines = text
+    .split('\n')
+    .map((line) => line.replaceAll(/[^\S\ufeff]+/g, ' ').trim())
+    .filter((line) => line !== '');
+
+  const standsApart = (line: string, previous: string): boolean =>
+    /^[•“]/.test(line) || /[\p{Terminal_Punctuation}”]$/u.test(previous);
+  return lines
+    .map((line, at) => (at === 0 || standsApart(line, lines[at - 1] ?? '') ? line : `· ${line}`))
+    .join(' ');
+}
 
 const flattenParts = (parts: readonly Markup[], writeUnit: UnitWriter): string =>
   parts.map((part) => flattenPart(part, writeUnit)).join('');
 
-/** The text of one part. A block gets spaces around it, in place of its line breaks. */
+/** The text of one part. A block has lines of its own. */
 function flattenPart(part: Markup, writeUnit: UnitWriter): string {
   const flatten = (parts: readonly Markup[]): string => flattenParts(parts, writeUnit);
   switch (part.type) {
     case 'words':
-      return part.text;
+      return withoutLiteralMarks(part.text);
     case 'code':
       return writeUnit(part.text, false);
     case 'mention':
     case 'room':
       return writeUnit(part.name, part.type === 'mention');
     case 'link':
-      return writeUnit(flatten(part.content), false);
+      return writeUnit(withHost(flatten(part.content), part.url), false);
     case 'bold':
     case 'italic':
-    case 'struck':
       return flatten(part.content);
+    // Without its marks, the text would state what its author has taken back.
+    case 'struck':
+      return `~~${flatten(part.content)}~~`;
 
+    // Two commands must not read as one.
     case 'block':
-      return ` ${writeUnit(part.text, false)} `;
+      return `\n${writeUnit(part.text.trim().replaceAll(/\n+/g, ' ⏎ '), false)}\n`;
     case 'heading':
-      return ` ${flatten(part.content)} `;
+      return `\n${flatten(part.content)}\n`;
     case 'quote':
-      return ` “${flatten(part.content)}” `;
+      return `\n“${inOneLine(flatten(part.content))}”\n`;
     case 'list':
-      return part.items.map(({ number, content }) => ` ${bullet(number)} ${flatten(content)} `).join('');
+      return part.items
+        .map(({ number, content }) => `\n${bullet(number)} ${flatten(content).trim()}\n`)
+        .join('');
     case 'table':
-      return ` ${part.rows.map((row) => row.map(flatten).join(', ')).join('; ')} `;
+      return `\n${part.rows.map((row) => row.map(flatten).join(' | ')).join('\n')}\n`;
     default:
       return part satisfies never;
   }
 }
 
 const bullet = (number: number | null): string => (number === null ? '•' : `${number}.`);
+
+/** Adds the host to a label that lacks it, because plain text has no other way to show where a link leads. */
+function withHost(label: string, url: string): string {
+  const host = new URL(url).host.replace(/^www\./, '');
+  const isUrl = url === label || url === `http://${label}`;
+  return isUrl || label.toLowerCase().includes(host) ? label : `${label} (${host})`;
+}

@@ -20,8 +20,6 @@ export type Paint = (style: TextStyle, text: string) => string;
  */
 const MAX_COLUMN_WIDTH = 30;
 
-const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as const;
-
 /**
  * A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`.
  * @param message its ID, for the links to its files.
@@ -63,8 +61,10 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
         return paintText(part.name, 'bold');
       case 'bold':
       case 'italic':
+        return renderNested(part.content, part.type);
+      // Many terminals ignore this style, and would show what the author has taken back as if it held.
       case 'struck':
-        return renderNested(part.content, STYLES[part.type]);
+        return `${paintText('~~')}${renderNested(part.content, 'strikethrough')}${paintText('~~')}`;
       case 'heading':
         return renderNested(part.content, 'bold', 'underline');
       case 'quote':

@@ -182,9 +182,10 @@ function replyPrefix(session: IrcSession, { about, kind, from, conversation, tex
 
 /** Returns the beginning of a message, for quoting. */
 export function quoted(text: string): string {
-  const [first = ''] = plainFileText(withoutFences(text)).split('\n', 1);
+  const whole = plainFileText(withoutFences(text)).trim();
+  const [first = ''] = whole.split('\n', 1);
   const beginning = firstCharacters(first, MAX_QUOTED);
-  return `${withoutLiteralMarks(beginning)}${beginning === first ? '' : '…'}`;
+  return `${withoutLiteralMarks(beginning)}${beginning === whole ? '' : '…'}`;
 }
 
 /** Matches a text that begins with a block of code. */

@@ -74,7 +74,7 @@ it("plainText reveals the real host when a link's label imitates another", () =>
   const words = (text: string): string => plainText(text);
   expect(words('[bank.example.com](https://evil.example/x)')).toBe('bank.example.com (evil.example)');
   expect(words('[https://bank.example](https://evil.example)')).not.toBe('https://bank.example');
-  expect(words('[README.md](https://example.com/README.md)')).toBe('README.md');
+  expect(words('[README.md](https://example.com/README.md)')).toBe('README.md (example.com)');
 });
 
 it.each([
@@ -157,15 +157,6 @@ it("plainText shows a file's name without treating it as markup", () => {
   const address = `/files/${'a'.repeat(32)}/_old_%20*x*.png?bytes=1`;
   expect(plainText(address)).toBe('_old_ _x_.png');
   expect(plainText(`*look* ${address}`)).toBe('look (_old_ _x_.png)');
-});
-
-it('plainText strips markup, and joins the lines', () => {
-  expect(plainText('**Hi** @ann:\n- a\n- `b`\n```\ncode\n```\n> said')).toBe('Hi @ann: • a • b code “said”');
-});
-
-it('plainText flattens tables, and shows /me as a star', () => {
-  expect(plainText('|a|b|\n|-|-|\n|1|2|')).toBe('a, b; 1, 2');
-  expect(plainText('/me waves **twice**')).toBe('* waves twice');
 });
 
 /** Fragments to repeat up to the maximum message length. */

@@ -11,7 +11,7 @@ const FILE = `/files/${'a'.repeat(32)}/_draft_`;
 
 it.each([
   ['2 * 3 * 4, snake_case_name', '2 * 3 * 4, snake_case_name'],
-  ['**a** *b* ~~c~~ `**d**`', '<bold>a</> <italic>b</> <strikethrough>c</> <cyan>**d**</>'],
+  ['**a** *b* ~~c~~ `**d**`', '<bold>a</> <italic>b</> ~~<strikethrough>c</>~~ <cyan>**d**</>'],
   ['**very *much* so**', '<bold>very </><italic><bold>much</></><bold> so</>'],
   ['rm \u034f*tmp* @\u034fann', 'rm *tmp* @ann'],
   ['@ann in #den', '<bold>@ann</> in <bold>#den</>'],

@@ -1,9 +1,11 @@
 /*
  * Adds the marks for bold, struck and italic text to the pieces of one line. The chat's parser accepts marks
- * only at the edges of words. A style that begins or ends elsewhere is left out, and its text stays.
+ * only at the edges of words. A style that begins or ends elsewhere is left out, and its text stays. Struck
+ * text would then read as if it held, so it gets spaces around it instead.
  *
  *     bold "a ", then bold and italic "b"   **a _b_**
  *     plain "un", then bold "do"            undo
+ *     struck "10", then plain "20"          ~~10~~ 20
  */
 
 import { CODE_PLACEHOLDER, mayClose, mayOpen } from '../inline-markup.ts';
@@ -30,7 +32,24 @@ interface Run {
 }
 
 export function withStyleMarks(pieces: readonly Piece[]): readonly Piece[] {
-  return pieces.some(({ styles }) => styles.length > 0) ? new StyleWriter(pieces).write() : pieces;
+  if (pieces.every(({ styles }) => styles.length === 0)) return pieces;
+  return new StyleWriter(
+    pieces.flatMap((piece, at) => [...gapBetween(pieces[at - 1], piece), piece]),
+  ).write();
+}
+
+/** Returns a space if struck text begins or ends between two pieces, where the parser accepts no mark. */
+function gapBetween(before: Piece | undefined, after: Piece): readonly Piece[] {
+  const isStruck = after.styles.includes('struck');
+  if (before === undefined || before.styles.includes('struck') === isStruck) return [];
+
+  const fits = isStruck
+    ? canOpenAt(before.text, before.text.length)
+    : canCloseBefore(CHAT_MARKS.struck, after.text.slice(0, CONTEXT));
+  if (fits || before.text.trim() === '' || after.text.trim() === '') return [];
+
+  const styles = after.styles.filter((style) => before.styles.includes(style));
+  return [{ text: ' ', role: 'literal', hasMentions: false, styles, endsInUrl: false }];
 }
 
 class StyleWriter {

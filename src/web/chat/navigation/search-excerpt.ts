@@ -31,7 +31,7 @@ export function excerptOf(shown: string, source: string, query: string): readonl
 
   const { folded, starts, ends } = foldWithOffsets(text);
   let at = excerptStart(text, starts[folded.search(pattern)] ?? 0);
-  const parts: ExcerptPart[] = at > 0 ? [{ text: '… ', isHit: false }] : [];
+  const parts: ExcerptPart[] = at > 0 ? [{ text: `… ${openSigns(text.slice(0, at))}`, isHit: false }] : [];
 
   for (const { 0: hit, index } of folded.matchAll(pattern)) {
     // Two hits can lie in one letter, such as `s` and `s` in `ß`.
@@ -41,6 +41,13 @@ export function excerptOf(shown: string, source: string, query: string): readonl
     at = end;
   }
   return [...parts, { text: text.slice(at), isHit: false }].filter((part) => part.text !== '');
+}
+
+/** The signs of a quote and of struck text that are open at the end of a text. An excerpt must repeat them. */
+function openSigns(skipped: string): string {
+  const isQuoted = skipped.lastIndexOf('“') > skipped.lastIndexOf('”') && !skipped.includes('„');
+  const isStruck = (skipped.match(/(?<!~)~~(?!~)/g)?.length ?? 0) % 2 === 1;
+  return `${isQuoted ? '“' : ''}${isStruck ? '~~' : ''}`;
 }
 
 /** A pattern that matches any word or phrase of the query, in folded text. Null if it has none. */

@@ -48,7 +48,7 @@ describe('forwarded message', () => {
     expect(markup(text)).toMatchObject([{ type: 'quote' }]);
     expect(JSON.stringify(markup(text))).toContain(JSON.stringify({ type: 'block', text: 'a\n\nb' }));
     // As plain text, the quote has the author, the time (any text here), and the original's words.
-    expect(plainText(text)).toMatch(/^“ben · .* look a b ”$/);
+    expect(plainText(text)).toMatch(/^“ben · .* look · a ⏎ b”$/);
   });
 
   it('mentions the users in the comment, but not those in the quoted text', () => {

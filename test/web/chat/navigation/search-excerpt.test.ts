@@ -63,3 +63,9 @@ it('marks what a node searches as text, also if it looks like a filter', () => {
     '[green tea] [after:lunch]',
   );
 });
+
+it('shows that a late hit is quoted or struck, although the opening sign is cut off', () => {
+  const words = 'word '.repeat(20);
+  expect(marked(`“~~${words}ship it~~”`, 'ship')).toMatch(/^… “~~word .*\[ship\] it~~”$/);
+  expect(marked(`“a” ~~b~~ ${words}ship it`, 'ship')).toMatch(/^… word /);
+});
