@@ -28,45 +28,6 @@ export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
 /** Whether a field with this name may be shown in the posted message. */
 export const mayPost = (name: string): boolean => !SETTING.test(name) && !isCredential(name);
 
-/** The fields that hold a title or the URL of a web page, best first. A plain `url` often leads to an API. */
-const TITLE_FIELDS = ['title', 'display_title', 'description_title', 'summary', 'message'];
-const PAGE_URL_FIELDS = ['html_url', 'web_url', 'permalink', 'generatorURL'];
-
-/**
- * Summarizes a nested object, such as a Sentry event, a GitHub issue or an Alertmanager alert, as its state,
- * title and link. Returns an empty string if it has neither a title nor a page.
- */
-export function headlineOf(item: Fields): string {
-  const page = firstText(item, PAGE_URL_FIELDS);
-
-  // Many objects have a `name`, so it serves as a title only for one that has a page.
-  const title =
-    firstText(item, TITLE_FIELDS) ||
-    firstText(item['annotations'], [...TITLE_FIELDS, 'description']) ||
-    (page === '' ? '' : firstText(item, ['name', 'tag_name', 'body']));
-
-  const names = [firstText(item['labels'], ['alertname']), title].filter((value) => value !== '');
-  if (names.length === 0) return '';
-  const state = firstText(item, ['conclusion', 'status']);
-  const link = page || firstText(item, ['url']);
-  const headline = `${names.join(': ')}${alertLabels(item['labels'])} ${link}`;
-  return state === '' ? headline : `${state}: ${headline}`;
-}
-
-/** The labels that tell the alerts of one rule apart, as in ` (instance=db1, job=node)`. */
-function alertLabels(labels: unknown): string {
-  if (!isObject(labels) || !('alertname' in labels)) return '';
-
-  const names = Object.keys(labels).filter((name) => name !== 'alertname' && !isCredential(name));
-  const pairs = names.map((name) => `${name}=${asText(labels[name])}`);
-  return pairs.length === 0 ? '' : ` (${pairs.join(', ')})`;
-}
-
-function firstText(item: unknown, names: readonly string[]): string {
-  const values = isObject(item) ? names.map((name) => item[name]) : [];
-  return values.find((value): value is string => typeof value === 'string' && value !== '') ?? '';
-}
-
 const NAMED_COLORS = new Map([
   ['good', '0f0'],
   ['warning', 'ff0'],

@@ -9,12 +9,14 @@
  * The conversions are generators, which yield between their passes over a text (`webhook-turns.ts`).
  */
 
+import type { IncomingHttpHeaders } from 'node:http';
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
 import { replaceEmojiCodes } from '../../chat/text/emoji-codes.ts';
 import { emojiByName } from '../../chat/text/emoji-names.ts';
 import { LARGE_OBJECT_PARTS, MAX_JSON_PARTS } from '../../chat/text/slack/budget.ts';
 import { convertSlackMessages, withRoomForMarkup } from '../../chat/text/slack/convert.ts';
 import { NO_NAMES, type SlackNames, type Source } from '../../chat/text/slack/dialects.ts';
+import { inertText } from '../../chat/text/slack/summary.ts';
 import { truncateText } from '../../chat/text/split-text.ts';
 import {
   asText,
@@ -40,6 +42,9 @@ const QUOTED_JSON = /^\s{0,9}['"](?:payload=)?\[?\{/;
 const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
 /** The name and value of a field whose quotes a shell has removed or escaped, as in `{channel:@ann}`. */
 const MANGLED_FIELD = /[{,][\s"'\\]{0,20}(\w{1,20})[\s"'\\]{0,9}:[\s"'\\]{0,9}([^\s"'\\,}]{1,64})/g;
+/** Matches the start of JSON up to the name of its first field, as in `[{"id":`. */
+const FIRST_FIELD = /^[\s"'[]{0,20}\{[\s\\]{0,20}["'][^\s"']{1,64}["'] {0,9}:/;
+const TEXT_FIELD = /["']text\\?["'] {0,9}:/i;
 
 type IsAccount = (name: string) => boolean;
 type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
@@ -47,12 +52,14 @@ type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
 /**
  * Returns the text to post for a body that holds JSON, a form or plain text. It may be empty.
  * @param type the `Content-Type`.
+ * @param event the result of `eventIn`.
  */
 export function* postedText(
   body: Body,
   type: string,
   isAccount: IsAccount,
   names = NO_NAMES,
+  event = '',
 ): Generator<void, TextOrRefusal> {
   if (body.kind === 'refused') return body;
 
@@ -69,9 +76,13 @@ export function* postedText(
   const messages = inner.messages ?? [];
   const flagged = Object.keys(flags).length === 0 ? messages : messages.map((it) => ({ ...flags, ...it }));
 
+  // The event's name precedes a service's own JSON, and is left out of a message that was written for a chat.
+  const isNamed = event !== '' && messages.length > 0 && !messages.some(isSlackMessage);
+  const all = isNamed ? [literalMessage(event), ...flagged] : flagged;
+
   // `inner` has messages in Slack's format, or else a plain text. `names` resolves the IDs in them.
   const text =
-    (yield* converted(flagged, 'webhook', names)) ||
+    (yield* converted(all, 'webhook', names)) ||
     replaceEmojiCodes(truncateText(inPlainLines(inner.text), MAX_POST_CHARACTERS), emojiByName);
 
   return {
@@ -81,6 +92,16 @@ export function* postedText(
     settings: { ...outer.settings, ...inner.settings },
     channels: [...(outer.channels ?? []), ...(inner.channels ?? [])],
   };
+}
+
+/**
+ * The name of the event in a header such as `X-GitHub-Event`, or an empty string. It may be all that states the
+ * outcome, as when Bitbucket sends the same body for an approval and for its removal.
+ */
+export function eventIn(headers: IncomingHttpHeaders): string {
+  const name = Object.keys(headers).find((it) => /-event(?:-key|-type|-name)?$|^x-\w+-topic$/.test(it));
+  const event = asText(headers[name ?? '']);
+  return /^[\w .:/-]{1,64}$/.test(event) ? event : '';
 }
 
 /** The text to post for a request to Slack's API: Markdown, and then a message in Slack's format. */
@@ -113,12 +134,20 @@ const converted = (messages: readonly Fields[], source: Source, names: SlackName
 
 const markdownMessage = (text: string): Fields => ({ blocks: [{ type: 'markdown', text }] });
 
+/** A message for text that may be a stranger's. It is shown as it is, and mentions nobody. */
+const literalMessage = (text: string): Fields => ({
+  blocks: [{ type: 'plain_text', text: inertText(text) }],
+});
+
+const isSlackMessage = (fields: Fields): boolean =>
+  'text' in fields || 'blocks' in fields || 'attachments' in fields;
+
 const inPlainLines = (text: string): string => withoutTerminalCodes(text).trim().replaceAll(/\r\n?/g, '\n');
 
 /** Converts `@channel` and its like to the chat's mentions. That can lengthen a text, so it is cut again. */
 function* withChatMentions(text: string, isAccount: IsAccount): Generator<void, string> {
   yield;
-  const normalized = normalizeAllMentions(inPlainLines(text), isAccount);
+  const normalized = normalizeAllMentions(text.trim(), isAccount);
   yield;
   return truncateText(normalized, withRoomForMarkup(MAX_POST_CHARACTERS));
 }
@@ -137,9 +166,20 @@ function textInForm(form: Form): TextBody {
   }
 
   // `mayPost` excludes settings and credentials. A field `text` means that the text has Slack's markup.
-  const text = form.flatMap(([name, value]) => (mayPost(name) ? value : [])).join('\n');
+  const fields = form.filter(([name, value]) => mayPost(name) && value !== '');
+  const text = fields.map(([, value]) => value).join('\n');
+
+  // Among several fields, only `text` is the sender's own. Another may be the subject of a stranger's email.
+  if (fields.length > 1 && fields.some(([name]) => name !== 'text'))
+    return textInMessages(fields.map(fieldMessage));
+
   const isSlack = form.some(([name]) => name === 'text') && !LOOKS_LIKE_JSON.test(text);
   return isSlack ? textInMessages([{ text }]) : textIn(text);
+}
+
+function fieldMessage([name, value]: Form[number]): Fields {
+  const text = LOOKS_LIKE_JSON.test(value) ? withoutCredentials(value) : value;
+  return name === 'text' ? { text } : literalMessage(text);
 }
 
 /** Extracts the text from a body that is JSON or plain text. */
@@ -156,7 +196,7 @@ function textIn(text: string, type = ''): TextBody {
 /** The plain text of a body. A body that is JSON inside quotes may still have channels and credentials. */
 function plainText(text: string, body: string): TextBody {
   if (!QUOTED_JSON.test(body)) return { kind: 'text', text, channels: [] };
-  return { kind: 'text', text: withoutCredentials(text), channels: mangledChannelsIn(body) };
+  return { ...unparsedJson(text), channels: mangledChannelsIn(body) };
 }
 
 /** Replaces each list that came as a JSON string. It changes the message, which may be slow to copy. */
@@ -175,8 +215,7 @@ function parseLists(message: Record<string, unknown>): Fields {
 function textInRespelledJson(text: string): TextBody | undefined {
   const value = parseRepairingEscapes(withJsonSpelling(text));
   const found = textInMessages(Array.isArray(value) ? value : [value], text);
-  const isMessage = found.messages?.some((it) => 'text' in it || 'blocks' in it || 'attachments' in it);
-  if (isMessage !== true) return undefined;
+  if (found.messages?.some(isSlackMessage) !== true) return undefined;
 
   // Such a number suggests measurements. If the message turns out to be empty, they are posted as they are.
   return /\b(?:NaN|Infinity|nan|inf)\b/.test(text)
@@ -218,7 +257,14 @@ function textInMalformedJson(json: string): TextBody {
     if (isChannelField(name)) fields.push([hookKey(name), value]);
 
   const channels = [...channelsInForm(fields), ...mangledChannelsIn(json)];
-  return { kind: 'text', text: withoutCredentials(json), settings: Object.fromEntries(fields), channels };
+  return { ...unparsedJson(json), settings: Object.fromEntries(fields), channels };
+}
+
+/** Posts JSON as text. If it has fields, but no `text`, it is a service's data, which may quote strangers. */
+function unparsedJson(json: string): TextBody {
+  const text = withoutCredentials(json);
+  const isData = FIRST_FIELD.test(json) && !TEXT_FIELD.test(json);
+  return { kind: 'text', text, ...(isData && { messages: [literalMessage(text)] }) };
 }
 
 /** The channels in a text that was meant to be JSON. */

@@ -20,7 +20,7 @@ import type { BodyFault } from './webhook-forms.ts';
 import { convertWithNames } from './webhook-names.ts';
 import type { HookSource } from './webhook-senders.ts';
 import { hookServices, type HookServices } from './webhook-services.ts';
-import { postedText } from './webhook-text.ts';
+import { eventIn, postedText } from './webhook-text.ts';
 
 const HOOK_PATH = '/hooks/:code';
 
@@ -105,8 +105,15 @@ function addHookRoute(routes: FastifyInstance, services: HookServices): void {
     );
 
     // Slack's markup refers to users and rooms by ID, as in `<@U123>`. The conversion puts in their names.
+    const { headers } = request;
     const converted = await convertWithNames(services.senders, sender, (namesById) =>
-      postedText(body, request.headers['content-type'] ?? '', services.senders.isAccount, namesById),
+      postedText(
+        body,
+        headers['content-type'] ?? '',
+        services.senders.isAccount,
+        namesById,
+        eventIn(headers),
+      ),
     );
     if (converted.kind === 'refused') throw BODY_ERRORS[converted.why]();
 

@@ -366,6 +366,6 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
   [
     'a tool with its own JSON format',
     { title: 'db1', state: 'alerting', value: 97, ok: false },
-    'title: db1\nstate: alerting\nvalue: 97',
+    'state: alerting\nok: false\ntitle: db1\nvalue: 97',
   ],
 ];

@@ -15,7 +15,7 @@ it.each([
   [
     'a GitHub push',
     { ref: 'refs/heads/main', repository, sender, commits: [commit], head_commit: commit },
-    `refs/heads/main\nshop ${SITE}\nFix the cart ${SITE}/commit/abc`,
+    `ref: refs/heads/main\nrepository: shop ${SITE}\nsender: ann\nhead_commit: Fix the cart ${SITE}/commit/abc`,
   ],
   [
     'a failed GitHub workflow',
@@ -24,17 +24,17 @@ it.each([
       workflow_run: { ...run, html_url: `${SITE}/runs/1`, head_commit: commit },
       sender,
     },
-    `completed\nfailure: Fix the cart ${SITE}/runs/1`,
+    `action: completed\nworkflow_run (completed, failure): Fix the cart ${SITE}/runs/1\nsender: ann`,
   ],
   [
     'a GitHub release without a name',
     { action: 'published', release: { html_url: `${SITE}/v1`, tag_name: 'v1', name: null, body: 'Notes' } },
-    `published\nv1 ${SITE}/v1`,
+    `action: published\nrelease: v1 ${SITE}/v1`,
   ],
   [
     "Sentry's older webhook plugin",
     { level: 'error', message: '', url: 'https://sentry.example/27', event: { title: 'TypeError' } },
-    'level: error\nurl: https://sentry.example/27\nTypeError',
+    'level: error\nurl: https://sentry.example/27\nevent: TypeError',
   ],
   [
     'a Sentry metric alert',
@@ -43,7 +43,7 @@ it.each([
       actor: { id: 'sentry', name: 'Sentry' },
       data: { description_title: 'Too many errors', web_url: 'https://sentry.example/4' },
     },
-    'critical\nToo many errors https://sentry.example/4',
+    'action: critical\ndata: Too many errors https://sentry.example/4',
   ],
   [
     "each of Alertmanager's alerts, although they have one summary",
@@ -57,7 +57,20 @@ it.each([
         annotations: { summary: 'Full' },
       })),
     },
-    'Disk: Full (instance=db1)\nDisk: Full (instance=db2)',
+    'alerts: Disk: Full (instance=db1)\nalerts: Disk: Full (instance=db2)',
+  ],
+  [
+    "a comment in GitLab's format",
+    {
+      object_attributes: { note: 'Needs\nwork', url: `${SITE}/1#note_2` },
+      user: { username: 'ann', email: 'a@b.example' },
+    },
+    `object_attributes: Needs work ${SITE}/1#note_2\nuser: ann`,
+  ],
+  [
+    "a comment in Bitbucket's format",
+    { comment: { content: { raw: 'Needs work' }, links: { html: { href: `${SITE}/1` } } } },
+    `comment: Needs work ${SITE}/1`,
   ],
 ])('a webhook posts the title and link of %s', (_, body, text) => {
   expect(withoutYielding(convertSlackMessages([body], 'webhook', NO_NAMES, 8_000))).toBe(text);

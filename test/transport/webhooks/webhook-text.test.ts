@@ -264,6 +264,12 @@ describe('postedText', () => {
     expect(await textOf({ priority })).toBe('');
   });
 
+  it('keeps text struck that touches a word, where the chat would not show the style', async () => {
+    const elements = [{ text: 'costs $' }, { text: '10', style: { strike: true } }, { text: '20' }];
+    const blocks = [{ type: 'rich_text', elements: [{ type: 'rich_text_section', elements }] }];
+    expect(await textOf({ blocks })).toBe('costs $ ~~10~~ 20');
+  });
+
   it('keeps a mention that another part repeats only as plain text', async () => {
     const text = 'Hi <!channel>';
     const blocks = [{ type: 'plain_text', text: 'Hi @all' }];
@@ -301,7 +307,9 @@ describe('postedText', () => {
     expect(await textOf([{ text: 'a' }, ...Array.from({ length: 3_000 }, () => ({})), { text: 'b' }])).toBe(
       'a\n…',
     );
-    expect(await textOf({ state: 'a', items: [...Array(13_000).fill(0), { title: 'b' }] })).toBe('a\n…');
+    expect(await textOf({ state: 'a', items: [...Array(13_000).fill(0), { title: 'b' }] })).toBe(
+      'state: a\n…',
+    );
   });
 
   it('decodes a form whose payload has stray percent signs', async () => {

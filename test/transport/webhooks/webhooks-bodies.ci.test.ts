@@ -290,7 +290,7 @@ describe('webhook JSON in other formats', () => {
       web_url: 'https://sentry.example/1',
     };
     expect(await post({ action: 'triggered', data: { event } })).toBe(
-      'triggered\nTypeError https://sentry.example/1',
+      'action: triggered\ndata.event: TypeError https://sentry.example/1',
     );
   });
 
@@ -309,7 +309,9 @@ describe('webhook JSON in other formats', () => {
         repository: { name: 'shop', description: 'Our shop', html_url: site },
         sender: { login: 'ann', html_url: 'https://github.example/ann' },
       }),
-    ).toBe(`action: opened\nnumber: 3\nFix the cart ${site}/pull/3\nshop ${site}`);
+    ).toBe(
+      `action: opened\nnumber: 3\npull_request: Fix the cart ${site}/pull/3\nrepository: shop ${site}\nsender: ann`,
+    );
   });
 
   it('posts the status, name, summary and link of each Alertmanager alert', async () => {
@@ -321,8 +323,8 @@ describe('webhook JSON in other formats', () => {
     });
     const alerts = [alert('firing', { summary: 'db1 is full' }), alert('resolved', {})];
     expect(await post({ receiver: 'chat', status: 'firing', alerts })).toBe(
-      'receiver: chat\nstatus: firing\nfiring: DiskFull: db1 is full http://prometheus:9090/graph\n' +
-        'resolved: DiskFull http://prometheus:9090/graph',
+      'status: firing\nreceiver: chat\nalerts (firing): DiskFull: db1 is full http://prometheus:9090/graph\n' +
+        'alerts (resolved): DiskFull http://prometheus:9090/graph',
     );
   });
 

@@ -1,32 +1,70 @@
-/* Summarizes JSON that is not in Slack's format, because an odd-looking alert is better than a lost one. */
+/*
+ * Summarizes JSON that is not in Slack's format, because an odd-looking alert is better than a lost one.
+ *
+ * Any value in it may be a stranger's, such as the title of an issue. So each is shown as it is, and follows
+ * the name of its field or the bar of a quote. It mentions nobody, and cannot pass for a line of the sender.
+ */
 
-import { asText, headlineOf, isObject, mayPost, type Fields } from '../webhook-fields.ts';
+import { truncateRoughly } from '../split-text.ts';
+import { asText, isObject, mayPost, withoutTerminalCodes, type Fields } from '../webhook-fields.ts';
 import type { Budget } from './budget.ts';
-import { fieldLines, inOneLine, type Lines } from './spans.ts';
+import { headlinesIn, titleOf } from './headlines.ts';
+import { outcomeOf } from './outcomes.ts';
+import type { Lines } from './spans.ts';
 import type { TextReader } from './texts.ts';
 
 /** The fields that hold the text of a Slack message. */
 const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
+/** Slack's settings in which other services have their outcome, as in `"type": "charge.failed"`. */
+const OUTCOME_SETTINGS = ['type', 'color'];
 /** Alertmanager's fields that only programs need, or that repeat its alerts. */
 const ALERT_GROUP_FIELDS = new Set(['version', 'groupKey', 'commonAnnotations']);
 
-/** Yields the fields that hold text, with their names if there are several, and then the nested objects. */
+const MAX_TITLE_LENGTH = 500;
+const MAX_OUTCOME_LENGTH = 100;
+
+/** Yields the top-level fields, the nested objects, and then the long texts, which a limit may cut. */
 export function* summaryLines(body: Fields, texts: TextReader): Lines {
   const names = postedNames(body, texts.budget);
 
-  const withText = names.filter((name) => asText(body[name]) !== '');
-  for (const name of withText)
-    yield* fieldLines(withText.length === 1 ? [] : texts.text(name), texts.text(body[name]));
+  // A script's `{"message": "…"}` is its own text, under another name.
+  const [firstName = ''] = names;
+  const isOwnText = names.length === 1 && asText(body[firstName]) !== '';
+  const settings = OUTCOME_SETTINGS.filter((name) => asText(body[name]) !== '');
+  const fields = [...settings, ...(isOwnText ? [] : names)]
+    .map((name) => fieldOf(name, body[name]))
+    .filter(({ text }) => text !== '')
+    .sort((a, b) => Number(b.isOutcome) - Number(a.isOutcome));
 
-  for (const headline of new Set(headlines(body, names, texts.budget, 0)))
-    yield* inOneLine(texts.text(headline));
+  const headlines = headlineTexts(body, names, texts.budget);
+  const hasOnlySettings = fields.length === settings.length && headlines.length === 0 && !isOwnText;
+  if (hasOnlySettings) return;
+
+  const isLong = (text: string): boolean => text.length > MAX_TITLE_LENGTH || text.includes('\n');
+  for (const { name, text } of fields) if (!isLong(text)) yield* texts.label(inertLine(`${name}: ${text}`));
+  for (const headline of headlines) yield* texts.label(inertLine(headline));
+  if (isOwnText) yield* texts.text(body[firstName]);
+
+  for (const { name, text } of fields) {
+    if (!isLong(text)) continue;
+    yield* texts.label(inertLine(`${name}:`));
+    for (const line of texts.label(inertText(text))) yield { ...line, isQuoted: true };
+  }
+}
+
+/** Yields the outcome that a service states beside its `text`, as in `{"text": "Backup", "status": "failed"}`. */
+export function* outcomeLines(message: Fields, texts: TextReader): Lines {
+  for (const name of ['status', 'state', 'result', 'conclusion', 'outcome', 'success']) {
+    const text = truncateRoughly(fieldOf(name, message[name]).text, MAX_OUTCOME_LENGTH);
+    if (text !== '') yield* texts.label(inertLine(`${name}: ${text}`));
+  }
 }
 
 function postedNames(body: Fields, budget: Budget): readonly string[] {
   const names = budget.keys(body).filter((name) => !MESSAGE_FIELDS.has(name) && mayPost(name));
 
   const firstAlert: unknown = Array.isArray(body['alerts']) ? body['alerts'][0] : undefined;
-  const isAlertGroup = 'groupKey' in body && isObject(firstAlert) && headlineOf(firstAlert) !== '';
+  const isAlertGroup = 'groupKey' in body && isObject(firstAlert) && titleOf(firstAlert) !== '';
   if (!isAlertGroup) return names;
 
   // The number of alerts that Alertmanager has left out matters only if there are any.
@@ -35,18 +73,40 @@ function postedNames(body: Fields, budget: Budget): readonly string[] {
   );
 }
 
-/** Yields a text for each object in these fields that has a title, or else for the objects inside it. */
-function* headlines(
-  parent: Fields,
-  names: readonly string[],
-  budget: Budget,
-  level: number,
-): Generator<string, void> {
-  for (const item of names.map((name) => parent[name]).filter(isObject)) {
-    if (!budget.allowsLevel(level)) return;
-
-    const headline = headlineOf(item);
-    if (headline !== '') yield headline;
-    else yield* headlines(item, budget.keys(item).filter(mayPost), budget, level + 1);
-  }
+/** A top-level field. A flag or a list has a text only if it states an outcome. */
+function fieldOf(name: string, value: unknown): { name: string; text: string; isOutcome: boolean } {
+  const isOutcome = outcomeOf(name, value) !== '';
+  const items = isOutcome && Array.isArray(value) ? value : [value];
+  const text =
+    isOutcome && typeof value === 'boolean' ? `${value}` : items.map(asText).filter(Boolean).join(', ');
+  return { name, text: text.trim(), isOutcome };
 }
+
+/** Writes lines such as `pull_request (closed, merged): Fix the cart https://…`. */
+function headlineTexts(body: Fields, names: readonly string[], budget: Budget): readonly string[] {
+  const lines = new Map<string, string>();
+
+  for (const { name, outcomes, title, details } of headlinesIn(body, names, budget)) {
+    const shortOutcomes = outcomes.map((outcome) => truncateRoughly(outcome, MAX_OUTCOME_LENGTH));
+    const state = outcomes.length === 0 ? '' : ` (${shortOutcomes.join(', ')})`;
+    const subject = `${truncateRoughly(title, MAX_TITLE_LENGTH)} ${details}`.trim();
+    const line = subject === '' ? name + state : `${name}${state}: ${subject}`;
+
+    // Services repeat an object under several names, as GitHub does with a push's last commit.
+    const key = details === '' ? line : state + subject;
+    if (!lines.has(key)) lines.set(key, line);
+  }
+  return [...lines.values()];
+}
+
+/**
+ * Removes the powers that even literal text has. Control characters become spaces. The link to an upload
+ * would attach it, so a digit of its ID is percent-encoded, which leaves the link valid.
+ */
+export const inertText = (text: string): string =>
+  withoutTerminalCodes(text)
+    .replaceAll(/\r\n?|[\u2028\u2029]/g, '\n')
+    .replaceAll(/[^\P{Cc}\n\t]/gu, ' ')
+    .replaceAll(/(?<=\/files\/)[\da-f](?=[\da-f]{31}\/)/g, (digit) => `%${digit.charCodeAt(0).toString(16)}`);
+
+const inertLine = (text: string): string => inertText(text).replaceAll(/\s+/g, ' ');
