@@ -95,8 +95,8 @@ export function* postedText(
 }
 
 /**
- * The name of the event in a header such as `X-GitHub-Event`, or an empty string. It may be all that states the
- * outcome, as when Bitbucket sends the same body for an approval and for its removal.
+ * The name of the event in a header such as `X-GitHub-Event`, or an empty string. It may be all that states
+ * the outcome, as when Bitbucket sends the same body for an approval and for its removal.
  */
 export function eventIn(headers: IncomingHttpHeaders): string {
   const name = Object.keys(headers).find((it) => /-event(?:-key|-type|-name)?$|^x-\w+-topic$/.test(it));

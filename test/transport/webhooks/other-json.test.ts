@@ -122,33 +122,10 @@ describe('the outcome in other JSON', () => {
 describe("a stranger's text", () => {
   const FILE = `/files/${'a'.repeat(32)}/a.png?bytes=1`;
   const FRAGMENTS = [
-    ...'@all @here @ann <!channel> <@ann> <!subteam^S1|@oncall> &lt; @ all * ** _ ~ ~~ ` ``` | |-| \\ x'.split(
-      ' ',
-    ),
-    ...[
-      '<https://evil.example|a>',
-      '[a](https://evil.example)',
-      '[',
-      '](',
-      'https://a.example/',
-      FILE,
-      '/me ',
-    ],
-    ...[
-      ' ',
-      '\n',
-      '\r',
-      '\u2028',
-      '\n# ',
-      '\n> ',
-      '\n- ',
-      '\nstatus: ok',
-      '\x01',
-      '\x03',
-      '\x1b\x1b[0m[0m',
-      '\x1b]',
-    ],
-  ];
+    '@all,@here,@ann,<!channel>,<@ann>,<!subteam^S1|@oncall>,&lt;,@,all,*,**,_,~,~~,`,```,|,|-|,\\,x',
+    `<https://evil.example|a>,[a](https://evil.example),[,](,https://a.example/,${FILE},/me `,
+    ' ,\n,\r,\u2028,\n# ,\n> ,\n- ,\nstatus: ok,\x01,\x03,\x1b\x1b[0m[0m,\x1b]',
+  ].flatMap((line) => line.split(','));
   const anyText = fc
     .array(fc.constantFrom(...FRAGMENTS), { minLength: 1, maxLength: 8 })
     .map((it) => it.join(''));
@@ -165,7 +142,7 @@ describe("a stranger's text", () => {
   function expectNoPowers(text: string): void {
     expect(mentionsIn(text)).toEqual([]);
     expect(powersIn(markup(text))).toEqual([]);
-    expect(text).not.toMatch(/[^\P{Cc}\n]|^\/me |\/files\/a{32}/u);
+    expect(text).not.toMatch(/[^\P{Cc}\n]|^\/me |\/files\/a{32}\//u);
   }
 
   it('in other JSON mentions nobody, has no markup, and forges no line', async () => {

@@ -52,7 +52,7 @@ export function* summaryLines(body: Fields, texts: TextReader): Lines {
   }
 }
 
-/** Yields the outcome that a service states beside its `text`, as in `{"text": "Backup", "status": "failed"}`. */
+/** Yields an outcome beside a `text`, as in `{"text": "Backup", "status": "failed"}`. */
 export function* outcomeLines(message: Fields, texts: TextReader): Lines {
   for (const name of ['status', 'state', 'result', 'conclusion', 'outcome', 'success']) {
     const text = truncateRoughly(fieldOf(name, message[name]).text, MAX_OUTCOME_LENGTH);

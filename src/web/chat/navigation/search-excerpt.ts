@@ -43,7 +43,7 @@ export function excerptOf(shown: string, source: string, query: string): readonl
   return [...parts, { text: text.slice(at), isHit: false }].filter((part) => part.text !== '');
 }
 
-/** The signs of a quote and of struck text that are open at the end of a text. An excerpt must repeat them. */
+/** The signs of a quote and of struck text that are open where an excerpt begins, which repeats them. */
 function openSigns(skipped: string): string {
   const isQuoted = skipped.lastIndexOf('“') > skipped.lastIndexOf('”') && !skipped.includes('„');
   const isStruck = (skipped.match(/(?<!~)~~(?!~)/g)?.length ?? 0) % 2 === 1;
