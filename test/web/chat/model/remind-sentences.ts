@@ -361,6 +361,12 @@ export const UNCLEAR = {
     'me mañana a eso de las 4 llamar',
     'me mañana tipo 4 llamar',
     'me pasado a las 16:00 llamar',
+    'me en 3 días hábiles pagar',
+    'pagar en 1 día hábil',
+    'me en 3 días laborables pagar',
+    'pagar en 3 dias laborales',
+    'pagar en 3 días de trabajo',
+    'me en 4 horas hábiles llamar',
   ],
   fr: [
     'moi appeler mon frère',
@@ -387,5 +393,10 @@ export const UNCLEAR = {
     'moi demain au déjeuner demander',
     'moi réunion 12h-14h demain',
     'moi bloquer 12h pour la migration',
+    'moi dans 3 jours ouvrés payer',
+    'payer dans 1 jour ouvré',
+    'moi dans 3 jours ouvrables payer',
+    'payer dans 3 jours de travail',
+    'moi dans 4 heures ouvrées appeler',
   ],
 } as const;

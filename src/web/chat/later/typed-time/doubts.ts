@@ -61,11 +61,12 @@ const BEFORE = anyOf(
   /du|d'ici|les?|pour|avant|apres|depuis|vers|ou|et|pas|dernier|premier/,
 );
 
-/** These continue a time, as in "tomorrow after the call", "at 10 past 3", or "3pm Berlin time". */
+/** These continue a time, as in "tomorrow after the call", "3pm Berlin time", or "en 3 días hábiles". */
 const AFTER = anyOf(
   /\d\w*|at|after|before|around|by|until|till|through|when|if|or|except|but|starting|from|past|next|last|p\.?m/,
   /um|nach|vor|gegen|bis|ab|oder|wenn|au(?:ss|ß)er|antes|despues|hasta|desde|cuando|o|menos|excepto|salvo/,
   /al|a partir|avant|apres|vers|jusqu\w*|ou|quand|moins|sauf|en huit|suivant|dernier|pasado|siguiente/,
+  /habil(?:es)?|laborables?|laboral(?:es)?|lectivos?|utiles|de trabajo|ouvree?s?|ouvrables?|travailles|de travail/,
   new RegExp(`(?:to|and|about|like|und|ca\\.?|y|las|et|a) (?:${NUMBER}|pico|algo)`),
   /[ecmp][sd]?t|[bijk]st|(?:ae|ac|nz|ak)[sd]t|[ce]es?t|sgt|hkt|brt|mes?z|eastern|central|pacific/,
   /\b(?:\w+ ){0,2}(?:time|\b\w*zeit)(?! (?:to|for|fur|zum?)\b)|in (?:jan|feb|aug|sept?|oct|nov|dec)/,
