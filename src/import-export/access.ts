@@ -29,6 +29,8 @@ export interface Exposure {
   readonly outsiders: readonly KnownPerson[];
   /** The export lists no members of the room, so nobody counts as an outsider. */
   readonly hasUnknownMembers?: boolean;
+  /** The room may well be public in the source chat, but the export cannot prove it. */
+  readonly isMarkedPublic?: boolean;
 }
 
 /** An imported account whose user would not get an account from this export. */
@@ -155,6 +157,7 @@ class AccessReviewer {
       isWritable: access.writes !== 'nobody' && plannedRoom.source.writes === 'nobody',
       outsiders: hasUnknownMembers ? [] : this.#outsidersOf(access, plannedRoom),
       hasUnknownMembers,
+      isMarkedPublic: plannedRoom.source.isMarkedPublic === true,
     };
     return isLeaking(exposure) || exposure.isWritable ? exposure : null;
   }

@@ -43,6 +43,11 @@ export interface ArchiveRoom {
    * unnamed conversation of several people.
    */
   readonly kind: 'open' | 'invited' | 'direct' | 'group';
+  /**
+   * The export calls the channel public, but that proves nothing. Its `kind` is `invited`, unless the
+   * operator names it as open.
+   */
+  readonly isMarkedPublic?: true;
   /** Without `#`. Empty for `direct` and `group`. */
   readonly name: string;
   /** The display name, if it has one besides its name. */

@@ -237,13 +237,17 @@ class DirectoryBuilder {
   readonly #rosters = new Map<string, Roster>();
   readonly #teams = new Map<string, Team>();
   readonly #systemAdmins: string[] = [];
+  /** The record `info` of the first line, which describes the program that wrote the file. */
+  #info: Fields = {};
+  #hasTeamRecord = false;
   /** Permission schemes in which ordinary members cannot post. */
   readonly #readOnlySchemes = new Set<unknown>();
 
   addRecord(kind: string, record: Fields): void {
     switch (kind) {
       case 'version':
-        this.isConclaveExport = fieldsOf(record['info'])['generator'] === GENERATOR;
+        this.#info = fieldsOf(record['info']);
+        this.isConclaveExport = this.#info['generator'] === GENERATOR;
         return;
       case 'scheme': {
         const { permissions } = fieldsOf(record['default_channel_user_role']);
@@ -252,6 +256,7 @@ class DirectoryBuilder {
         return;
       }
       case 'team':
+        this.#hasTeamRecord = true;
         this.firstTeam ||= textOf(record['name']);
         // The type alone is not enough, because a team that is created in Mattermost's UI has the type O even
         // if it is private.
@@ -307,7 +312,8 @@ class DirectoryBuilder {
       teams.set(team, { name: team.name, members });
     }
 
-    return Array.from(this.#rooms.values(), (room) => {
+    const mayBeRocketChat = this.#mayBeRocketChat();
+    return Array.from(this.#rooms.values(), (room): ArchiveRoom => {
       // Direct and group conversations have no channel record, and are complete already.
       const channel = this.#channels.get(room.id);
       if (channel === undefined) return room;
@@ -318,6 +324,7 @@ class DirectoryBuilder {
       const isReadOnly = room.writes === 'all' && scheme !== null && this.#readOnlySchemes.has(scheme);
       return {
         ...room,
+        ...(mayBeRocketChat && room.kind === 'open' && { kind: 'invited', isMarkedPublic: true }),
         team: teams.get(team) ?? { name: team.name, members: team.members },
         members: [...owners, ...admins, ...others],
         owners: [...owners, ...admins, ...team.admins, ...this.#systemAdmins],
@@ -325,6 +332,20 @@ class DirectoryBuilder {
         writes: isReadOnly ? 'operators' : room.writes,
       };
     });
+  }
+
+  /**
+   * Whether the converter `mmetl` may have made the file from Rocket.Chat. It writes the channels of private
+   * teams as public, and nothing tells them from the others.
+   */
+  #mayBeRocketChat(): boolean {
+    const { generator, additional } = this.#info;
+    if (generator === 'mmetl') return fieldsOf(fieldsOf(additional)['source'])['platform'] !== 'slack';
+
+    // Up to version 0.6, it does not name itself. But unlike Mattermost it never writes a team, and it gives
+    // every channel these two fields, even empty ones. A false match leaks nothing.
+    const hasBothFields = (channel: Fields): boolean => 'header' in channel && 'purpose' in channel;
+    return !this.#hasTeamRecord && [...this.#channels.values()].some(hasBothFields);
   }
 
   #getOrAddTeam(value: unknown): Team {

@@ -92,3 +92,21 @@ it('an import revokes access that a newer export no longer grants', async () => 
   expect(await conclave(cluster, 'import', path)).not.toMatch(/revokes|fix access/);
   expect(await conclave(cluster, 'users', 'list')).toMatch(/zoe.*banned/);
 });
+
+it('--same gives the messages to the existing account after an undo, also when it is repeated', async () => {
+  const workspace = (team: string): Contents => ({
+    'users.json': [{ id: 'U1', team_id: team, name: 'kim' }],
+    'channels.json': [{ id: `C${team}`, name: team, members: ['U1'] }],
+    [`${team}/2020-09-13.json`]: [{ user: 'U1', text: `written in ${team}`, ts: '1600000000.1' }],
+  });
+  await conclave(cluster, 'import', await scratch.zip('pilot.zip', workspace('pilot')), '--yes');
+  const path = await scratch.zip('real.zip', workspace('real'));
+  await conclave(cluster, 'import', path, '--same', 'nobody', '--yes');
+  await conclave(cluster, 'import', path, '--undo', '--yes');
+
+  const args = ['import', path, '--same', 'kim', '--yes'];
+  expect(await conclave(cluster, ...args)).toMatch(/^Imported 1 message[^]*kim replaces kim2/);
+  expect(await conclave(cluster, ...args)).toMatch(/^Imported 0 messages/);
+  expect(await conclave(cluster, 'users', 'export', 'kim')).toContain('written in real');
+  expect(await conclave(cluster, 'users', 'export', 'kim2')).not.toContain('written in real');
+});

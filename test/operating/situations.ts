@@ -35,6 +35,7 @@ const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   'import --same': 'it only changes the plan, which test/import-export covers',
   'import --guests': 'it only changes the plan',
   'import --as-guests': 'it only marks the new accounts, which import-guests.ci.test.ts covers',
+  'import --open': 'it only changes the plan',
   'import --take-names': 'it only changes the plan',
   'import --keep-access': 'the exports revoke nothing',
   'import --restrict': 'the exports revoke nothing',

@@ -1,15 +1,11 @@
 /*
  * The cluster's side of `conclave import`. `ImportCluster` calls the nodes' import API, and retries through
- * failures. The functions at the end write `welcome.csv`, which gives the operator each new account's
- * one-time password.
+ * failures.
  * An `Archive` is the opened export of another chat. An origin is the ID that something had there: the source
  * chat itself, one of its people, or one of its conversations.
  */
 
-import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '../../base/units.ts';
@@ -23,9 +19,10 @@ import type {
 } from '../../import-export/import-run.ts';
 import type { Revocation, RightsTarget } from '../../import-export/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../import-export/plan.ts';
+import { unlinkedOrigin } from '../../import-export/same-people.ts';
 import { NOT_IN_EXPORT, isSkip, overLimit, type Skip } from '../../import-export/skipped-files.ts';
-import { profileFault, safeLine, visibleText } from '../../chat/text/visible-text.ts';
-import type { ImportFacts, ImportedLines } from '../../chat/views/export-views.ts';
+import { profileFault, safeLine } from '../../chat/text/visible-text.ts';
+import type { ImportFacts, ImportedLines, KnownPerson } from '../../chat/views/export-views.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/admin/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/admin/operator-command-routes.ts';
@@ -38,8 +35,7 @@ import { CliError } from '../output.ts';
 import { reachableNodes } from '../admin/people.ts';
 import { uploadFile } from './import-uploads.ts';
 import { LinkedFiles } from './linked-files.ts';
-import { readFile, writeFile } from 'node:fs/promises';
-import { publishFile } from '../../disk/durable-files.ts';
+import { writeWelcome, type WelcomeRow } from './welcome-file.ts';
 
 /** How long a one-time password is valid. */
 export const WELCOME_DAYS = 30;
@@ -125,7 +121,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
     for (let start = 0; start < people.length; start += BATCH_SIZE) {
       const batch: object[] = [];
-      const rows: string[] = [];
+      const rows: WelcomeRow[] = [];
       for (const person of people.slice(start, start + BATCH_SIZE)) {
         const { source, name, status } = person;
         if (status === 'same') {
@@ -136,14 +132,12 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         // Hash one password at a time, because each takes 32 MB.
         const password = oneTimeSecret();
         batch.push(this.#recordOf(person, NEW_ACCOUNT, await hashPassword(password)));
-        rows.push(
-          [source.mail, source.displayName, name, password, this.#pageUrl ?? ''].map(csvField).join(','),
-        );
+        rows.push([source.mail, source.displayName, name, password, this.#pageUrl ?? '']);
         this.accountsCreated += 1;
         onProgress(this.accountsCreated);
       }
 
-      if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
+      if (rows.length > 0) this.welcomeFile = writeWelcome(rows, '.');
       await this.#request('/import/people', {
         from,
         people: batch,
@@ -197,6 +191,16 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         'the cluster has no space for a temporary account. Raise the limit "accounts" with npx --no conclave limits.',
       );
     return { account, password };
+  }
+
+  /** Separates an account from its person in the export, by linking it to an origin that no export has. */
+  async unlink(known: KnownPerson): Promise<void> {
+    const { account, name } = known;
+    const unused = { displayName: '', mail: '', passwordHash: '', forMs: DAY_MS };
+    await this.#request('/import/people', {
+      from: this.#origin,
+      people: [{ origin: unlinkedOrigin(known), account, name, ...unused }],
+    });
   }
 
   async deleteAccount(name: string): Promise<void> {
@@ -364,61 +368,4 @@ const hasReasonCode = (reply: HttpReply): boolean =>
 function displayNameOf({ displayName }: ArchivePerson): string {
   const name = safeLine(displayName.replaceAll('|', ' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 64);
   return profileFault('name', name) === null ? name : '';
-}
-
-/** Without this prefix, Excel does not read the file as UTF-8. */
-const BYTE_ORDER_MARK = '\ufeff';
-const WELCOME_HEADINGS = 'mail,name,account,one-time password,page';
-
-/**
- * Adds rows to `welcome.csv`, which lists account names and one-time passwords. They are on disk when it
- * resolves. A file that a spreadsheet saved in another form is kept, and `welcome-2.csv` is used.
- * @returns the name of the file.
- */
-export async function writeWelcome(rows: readonly string[], folder: string): Promise<string> {
-  for (let number = 1; ; number += 1) {
-    const name = number === 1 ? 'welcome.csv' : `welcome-${number}.csv`;
-    const path = join(folder, name);
-    const bytes = await readFile(path).catch(() => Buffer.alloc(0));
-    const oldText = bytes.toString().replace(BYTE_ORDER_MARK, '');
-    const isInOurForm = isUtf8(bytes) && oldText.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS;
-    if (existsSync(path) && !isInOurForm) continue;
-
-    await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(oldText, rows), {
-      mode: 0o600,
-      flush: true,
-    });
-    publishFile(`${path}.part`, path);
-    return name;
-  }
-}
-
-/**
- * Captures the account name in a row of `welcome.csv`. It matches from the end, because the first two fields
- * may contain commas. An example of a row is `ann@example.com,Ann Lee,ann,k7mq-2vxt-9rhd,URL`.
- */
-const ACCOUNT_IN_ROW = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
-
-/**
- * Returns the file's text with these rows added. They replace rows that an interrupted import left for the
- * same accounts.
- */
-export function welcomeText(oldText: string, rows: readonly string[]): string {
-  const accountIn = (row: string): string | undefined => ACCOUNT_IN_ROW.exec(row)?.[1];
-  const accounts = new Set(rows.map(accountIn));
-  const otherRows = oldText
-    .split(/\r?\n/)
-    .filter((row) => row !== '' && row !== WELCOME_HEADINGS && !accounts.has(accountIn(row)));
-  return `${[WELCOME_HEADINGS, ...otherRows, ...rows].join('\n')}\n`;
-}
-
-/**
- * Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at
- * commas or at semicolons.
- */
-export function csvField(text: string): string {
-  // A cell that starts with `=`, `+`, `@` or `-` would run as a formula, so `'` is put before it. A cell
-  // starts at the beginning of the text, or after a semicolon: `=1;=2` becomes `'=1;'=2`.
-  const escaped = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
-  return /[",;]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }

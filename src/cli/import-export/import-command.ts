@@ -16,8 +16,6 @@ import { closingLines, leftOutSection, obstacles, type Forecast } from '../../im
 import {
   findFilesLeftOut,
   findGaps,
-  withEarlierOrigin,
-  withReusedNames,
   type FileLeftOut,
   type Gap,
 } from '../../import-export/earlier-import.ts';
@@ -30,7 +28,6 @@ import {
   type LostRights,
 } from '../../import-export/lost-rights.ts';
 import { findNewMembers } from '../../import-export/new-members.ts';
-import { planFor, type Choices, type Plan } from '../../import-export/plan.ts';
 import {
   countWithNoun,
   findExcesses,
@@ -40,6 +37,7 @@ import {
   section,
   type CommandFormatter,
 } from '../../import-export/report.ts';
+import { afterUnlinking } from '../../import-export/same-people.ts';
 import { HOW_TO_ACCEPT_LOSS, LOSS_IS_FINAL } from '../../import-export/skipped-files.ts';
 import { openArchive, survey, type Survey } from '../../import-export/survey.ts';
 import type { ImportFacts } from '../../chat/views/export-views.ts';
@@ -49,27 +47,21 @@ import { RequestError } from '../api/query-node.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { readAsOperator } from '../admin/people.ts';
-import { guestObstacles, refuseBothRoles } from './guest-options.ts';
+import { guestObstacles } from './guest-options.ts';
 import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
+import { planImport, splitNames, type NameOptions, type PlannedImport } from './name-options.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
+import { writeWelcome } from './welcome-file.ts';
 
 /** The command's options. Lists of names are separated by commas. */
-export interface ImportOptions extends ClusterOptions {
+export interface ImportOptions extends ClusterOptions, NameOptions {
   /** Carry out the import or the undo. Without it, the command only prints a report. */
   readonly yes?: boolean;
   /** Skip what a remedy could save, instead of stopping. */
   readonly acceptLoss?: boolean;
-  /** The existing accounts that belong to the people of the same names in the export. */
-  readonly same?: string;
-  /** The export's guests who get an account, or `all`. */
-  readonly guests?: string;
-  /** The people who get a guest's account, or `all` for the export's guests whom `guests` does not name. */
-  readonly asGuests?: string;
   /** The rooms from which to remove the access that the export does not grant. */
   readonly restrict?: string;
-  /** An imported room keeps its name, and an existing room with that name is renamed. */
-  readonly takeNames?: boolean;
   /** Do not revoke rights that users have lost since an earlier import. */
   readonly keepAccess?: boolean;
   /** If false, files that the export only links to are not downloaded. */
@@ -80,8 +72,6 @@ export interface ImportOptions extends ClusterOptions {
 }
 
 const DEFAULT_READ_MB = 100;
-/** Stands in for the cluster's accounts and rooms in a dry run without a cluster. */
-const NO_FACTS = { people: [], rooms: [] };
 
 /**
  * `conclave import FILE`: a dry run, or with `--yes` an import.
@@ -102,14 +92,10 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   const changesCluster = options.yes === true || options.restrict !== undefined;
   if (changesCluster && facts === null) throw new CliError(`nothing was imported: ${whyImpossible}`);
 
-  // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
-  const opened = withEarlierOrigin(await openArchive(file, options.readMb * MIB), facts ?? NO_FACTS);
-  const archive = withReusedNames(opened, facts ?? NO_FACTS, splitNames(options.same ?? ''));
-
+  const opened = await openArchive(file, options.readMb * MIB);
   let cluster: ImportCluster | null = null;
   try {
-    const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
-    const job = { archive, plan, options, commands: followUpCommands(file, options) };
+    const job = { ...planImport(opened, facts, options), options, commands: followUpCommands(file, options) };
     if (facts === null) {
       await withSurvey(job, async (surveyed) =>
         printLines(...reportLines(job, surveyed, null, null), '', 'This was a dry run.'),
@@ -118,49 +104,24 @@ export async function importCommand(file: string, options: ImportOptions): Promi
       return EXIT.ok;
     }
 
-    cluster = await ImportCluster.connect(archive, options);
+    cluster = await ImportCluster.connect(job.archive, options);
     if (options.restrict !== undefined) return await restrict(job, cluster);
-    return await importOrDryRun(job, cluster, facts);
+    return await importOrDryRun(job, cluster, afterUnlinking(facts, job.duplicates));
   } finally {
     cluster?.close();
-    await archive.close();
+    await opened.close();
   }
 }
 
 /** One run of the command. */
-interface Job {
-  readonly archive: Archive;
-  readonly plan: Plan;
+interface Job extends PlannedImport {
   readonly options: ImportOptions;
   readonly commands: CommandFormatter;
 }
 
-const splitNames = (list: string): readonly string[] =>
-  list
-    .split(',')
-    .map((name) => name.trim())
-    .filter((name) => name !== '');
-
-function choicesOf({ people }: Archive, options: ImportOptions): Choices {
-  const knownNames = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
-  const namesIn = (option: string, list = ''): readonly string[] => {
-    const unknown = splitNames(list).filter((name) => !knownNames.has(name.toLowerCase()));
-    if (unknown.length > 0)
-      throw new CliError(`${option}: the export has nobody called ${unknown.join(', ')}.`);
-    return splitNames(list);
-  };
-
-  const guests = namesIn('--guests', options.guests);
-  const asGuests = namesIn('--as-guests', options.asGuests);
-  refuseBothRoles(guests, asGuests);
-
-  const samePersonNames = options.same === undefined ? null : splitNames(options.same);
-  return { samePersonNames, guests, asGuests, takeNames: options.takeNames === true };
-}
-
 /** Builds the follow-up commands that reports suggest, with this run's options. */
 function followUpCommands(file: string, options: ImportOptions): CommandFormatter {
-  const flagsFor = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
+  const flagsFor = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests' | 'open')[]): string =>
     names
       .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
       .join('');
@@ -168,7 +129,7 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
   // Every command needs the flags that select the cluster. Only another import needs the choices too.
   const target = flagsFor('config', 'data', 'ask');
   const choices = [
-    flagsFor('same', 'guests'),
+    flagsFor('same', 'guests', 'open'),
     options.asGuests === undefined ? '' : ` --as-guests ${shellQuote(options.asGuests)}`,
     options.takeNames === true ? ' --take-names' : '',
     options.keepAccess === true ? ' --keep-access' : '',
@@ -246,6 +207,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     const next = howToImport(job, forecast, guestProblems);
     printLines(
       ...reportLines(job, surveyed, facts, differences),
+      ...duplicatesSection(job),
       ...leftOutSection(forecast.filesLeftOut),
       ...section('cannot admit', guestProblems),
       '',
@@ -266,6 +228,10 @@ async function importAndReport(
   const { survey: surveyed } = forecast;
   if (options.acceptLoss !== true) await refuseIfIncomplete(job, cluster, forecast);
 
+  // Find out whether the passwords can be saved, before anything changes.
+  if (plan.people.some(({ status }) => status === 'new')) writeWelcome([], '.');
+  for (const { account } of job.duplicates) await cluster.unlink(account);
+
   // This comes before the import, so that users who lose access cannot read the new messages.
   const { lost = NOTHING_LOST } = expected;
   const mustRevoke = lost.rooms.length + lost.banned.length > 0;
@@ -281,6 +247,7 @@ async function importAndReport(
   const notes = [
     ...lossSections(archive, surveyed, plan),
     ...accessReport(archive, plan, differences, commands),
+    ...duplicatesSection(job),
   ];
   if (notes.length > 0) printLines('', ...notes, '');
   printLines(...closingLines({ ...forecast, gaps }, result, commands));
@@ -296,6 +263,16 @@ async function importAndReport(
   );
   return EXIT.failed;
 }
+
+/** A duplicate is not deleted, because somebody may have used it. */
+const duplicatesSection = ({ duplicates, commands }: Job): readonly string[] =>
+  section(
+    'duplicates',
+    duplicates.flatMap(({ account: { name }, replacedBy }) => [
+      `${replacedBy} replaces ${name}, which keeps its email address and its messages in rooms that --undo kept. To delete it:`,
+      `  ${commands.cluster('users delete', name)}`,
+    ]),
+  );
 
 /** @throws {CliError} if the import would lose something that a remedy could save. */
 async function refuseIfIncomplete(

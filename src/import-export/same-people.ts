@@ -1,0 +1,104 @@
+/*
+ * Applies and checks `--same`, which names the existing accounts that belong to people of the export.
+ *
+ * An undo keeps all accounts. So if an earlier import has given ann the new account `ann2`, that "duplicate"
+ * still has her origin, the key that links an account to the export. It must give up the origin before `ann`
+ * can get it.
+ */
+
+import { visibleText } from '../chat/text/visible-text.ts';
+import type { ImportFacts, KnownPerson } from '../chat/views/export-views.ts';
+import type { Archive, ArchivePerson } from './archive.ts';
+import { withReusedNames } from './earlier-import.ts';
+import { endsWithImport } from './imported-times.ts';
+import { holdersOfUsernames, originOf, preferredAccountName, type Plan } from './plan.ts';
+
+/** An account that an earlier import used for a person to whom `--same` gives another one. */
+export interface Duplicate {
+  readonly person: ArchivePerson;
+  readonly account: KnownPerson;
+  /** The name of the account that the person gets instead. */
+  readonly replacedBy: string;
+}
+
+/** The origin that a duplicate gets. It belongs to no export. */
+export const unlinkedOrigin = ({ account }: KnownPerson): string => `unlinked ${account}`;
+
+/** Finds the accounts of an earlier import that the accounts with these names replace. */
+export function findDuplicates(
+  opened: Archive,
+  facts: Pick<ImportFacts, 'people'>,
+  samePersonNames: readonly string[],
+): readonly Duplicate[] {
+  const archive = withReusedNames(opened, facts, samePersonNames);
+  const byOrigin = new Map(facts.people.map((it) => [it.origin, it]));
+  const holders = holdersOfUsernames(facts.people);
+  const names = new Set(samePersonNames.map((name) => name.toLowerCase()));
+  const confirmed = facts.people.filter(({ name }) => names.has(name.toLowerCase()));
+
+  return archive.people.flatMap((person) => {
+    const account = byOrigin.get(originOf(archive, person));
+    if (account === undefined || confirmed.includes(account)) return [];
+
+    // An account from this workspace can be the person's only if it had their username. Others need the name.
+    const ownName = preferredAccountName(person).toLowerCase();
+    const replacement = confirmed.find((it) =>
+      it.origin.startsWith(`${archive.origin} `)
+        ? holders.get(originOf(opened, person))?.includes(it)
+        : it.name.toLowerCase() === ownName,
+    );
+    return replacement === undefined ? [] : [{ person, account, replacedBy: replacement.name }];
+  });
+}
+
+/** The cluster's state as it is once the duplicates have given up their origins. */
+export function afterUnlinking(facts: ImportFacts, duplicates: readonly Duplicate[]): ImportFacts {
+  const accounts = new Set(duplicates.map(({ account }) => account));
+  const people = facts.people.map((it) => (accounts.has(it) ? { ...it, origin: unlinkedOrigin(it) } : it));
+  return { ...facts, people };
+}
+
+/** Says for each name that would have no effect why that is. A name that took effect earlier is accepted. */
+export function sameNameProblems(
+  samePersonNames: readonly string[],
+  { people }: Plan,
+  facts: Pick<ImportFacts, 'people'>,
+): readonly string[] {
+  const accounts = new Set(facts.people.map(({ name }) => name.toLowerCase()));
+  const plannedNames = people.map(({ name }) => name.toLowerCase());
+
+  return samePersonNames.flatMap((name) => {
+    const shown = visibleText(name);
+    const key = name.toLowerCase();
+    const count = plannedNames.filter((it) => it === key).length;
+    if (!accounts.has(key)) return [`No account here is called ${shown}.`];
+    if (count === 0) return [`Nobody in the export who gets an account is called ${shown}.`];
+    return count > 1 ? [`Several people in the export are called ${shown}.`] : [];
+  });
+}
+
+/** Says for each duplicate that cannot be replaced yet what to do first. */
+export function duplicateProblems(
+  duplicates: readonly Duplicate[],
+  archive: Archive,
+  { rooms }: Pick<ImportFacts, 'rooms'>,
+): readonly string[] {
+  const imported = rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
+  const isUndone = !imported.some(endsWithImport);
+
+  // Unlike a room, a direct or group conversation cannot change its participants.
+  const keptOrigins = new Set(imported.map(({ origin }) => origin));
+  const keptConversations = archive.rooms.filter(
+    (room) => (room.kind === 'direct' || room.kind === 'group') && keptOrigins.has(originOf(archive, room)),
+  );
+
+  return duplicates.flatMap(({ person, account: { name }, replacedBy }) => {
+    const problem = `An earlier import gave the messages of ${replacedBy} to ${name}`;
+    if (!isUndone) return [`${problem}. Remove it with --undo first.`];
+
+    const isParticipant = keptConversations.some(({ members }) => members.includes(person.id));
+    return isParticipant
+      ? [`${problem}, and --undo has kept a private conversation of that account. Delete ${name} first.`]
+      : [];
+  });
+}
