@@ -26,7 +26,7 @@ const MAX_REDIRECTS = 5;
 const MAX_TRIES = 5;
 const MAX_RETRY_DELAY_MS = 60_000;
 const CONNECT_TIMEOUT_MS = 10_000;
-const REQUEST_HEADERS = { accept: '*/*', 'accept-encoding': 'identity', 'user-agent': 'conclave' };
+const REQUEST_HEADERS = { accept: '*/*', 'accept-encoding': 'identity' };
 /** By `Content-Encoding`. A server may compress a file against the request, if it stores it that way. */
 const DECODERS = new Map<string, () => Transform>([
   ['gzip', createUnzip],

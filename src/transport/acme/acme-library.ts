@@ -52,10 +52,7 @@ async function send(session: Session, url: URL, body: string | undefined) {
     reach: url.origin === new URL(session.directory).origin ? 'any' : 'private-if-direct',
     // A nonce may be fetched by GET too (RFC 8555 §7.2). After HEAD, undici would close the connection.
     method: body === undefined ? 'GET' : 'POST',
-    headers: {
-      'user-agent': 'conclave',
-      ...(body !== undefined && { 'content-type': 'application/jose+json' }),
-    },
+    headers: body === undefined ? {} : { 'content-type': 'application/jose+json' },
     body,
     signal: AbortSignal.any([session.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
   });

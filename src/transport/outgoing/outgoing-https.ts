@@ -24,6 +24,7 @@ export type Reach = 'public' | 'private-if-direct' | 'any';
 export interface OutgoingRequest {
   readonly reach: Reach;
   readonly method: string;
+  /** By lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Buffer | undefined;
   /** Ends the request at any stage, also while its response is read. */
@@ -73,7 +74,9 @@ export class OutgoingHttps {
     const { connectTimeoutMs, ca } = this.#options;
     const agent = this.#agents.get(reach) ?? new Agent({ reach, proxy: this.#proxy, connectTimeoutMs, ca });
     this.#agents.set(reach, agent);
-    return agent.request(url, request);
+
+    // Common web firewalls refuse a request without this header, and undici adds none.
+    return agent.request(url, { ...request, headers: { 'user-agent': 'conclave', ...request.headers } });
   }
 }
 

@@ -54,6 +54,11 @@ async function get(client: OutgoingHttps, options: Options = {}): Promise<string
   return outcome.kind === 'answered' ? text(outcome.body) : `${outcome.kind}: ${outcome.cause}`;
 }
 
+it('sends a User-Agent if the caller gives none', async () => {
+  await get(clientWith({}));
+  expect(received.map((headers) => headers['user-agent'])).toEqual(['conclave']);
+});
+
 describe('the route of a request', () => {
   it.each<[string, () => Environment]>([
     ['HTTPS_PROXY', () => ({ HTTPS_PROXY: proxy.url })],
@@ -121,7 +126,7 @@ describe('through a proxy', () => {
   ])('the credentials %s go to the proxy, and not to the server', async (credentials, login) => {
     expect(await get(clientWith({ HTTPS_PROXY: `${credentials}@${proxy.address}` }))).toBe('hello');
     expect(proxy.logins).toEqual([login]);
-    expect(Object.keys(received[0]!).toSorted()).toEqual(['connection', 'host']);
+    expect(Object.keys(received[0]!).toSorted()).toEqual(['connection', 'host', 'user-agent']);
   });
 
   it.each([
