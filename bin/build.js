@@ -154,7 +154,7 @@ if (process.argv.includes('--after-install')) {
 
 restoreDependencies(root);
 if (!existsSync(join(root, 'node_modules/esbuild'))) {
-  process.stderr.write(`conclave: the build needs its dependencies. Run: cd ${root} && npm ci\n`);
+  process.stderr.write(`conclave: the build needs its dependencies. In ${root}, run: npm ci\n`);
   process.exit(1);
 }
 if (!isBuilt(root)) await make();

@@ -8,7 +8,7 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
-import { shellQuote } from '../base/shell-quote.ts';
+import { conclaveCommand, shellCommand, shellWord, type CommandOptions } from '../base/shell-command.ts';
 import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
@@ -89,36 +89,40 @@ function isSystemError(error: Error): boolean {
   return (error as NodeJS.ErrnoException).errno !== undefined;
 }
 
-/** Formats a path for a shell in this folder: relative if it is inside the folder, else absolute. */
-export function shellPath(path: string, folder: string): string {
+/** Returns a path for a command in this folder: relative if it is inside the folder, else absolute. */
+export function shortPath(path: string, folder: string): string {
   // systemd starts a unit in the root folder, and its log is read in another one.
-  if (folder === sep) return shellQuote(path);
+  if (folder === sep) return path;
 
   const relativePath = relative(folder, path);
   const isInside = relativePath !== '' && relativePath !== '..' && !relativePath.startsWith(`..${sep}`);
-  return shellQuote(isInside ? `.${sep}${relativePath}` : path);
+  return isInside ? `.${sep}${relativePath}` : path;
 }
+
+/** Like `shortPath`, but quoted, so that it can be copied from a sentence into a shell. */
+export const shellPath = (path: string, folder: string): string => shellWord(shortPath(path, folder));
 
 /**
  * Returns a command that moves a data folder away. The new name has a dot, so it is no node's ID. It also has
  * the time, because `mv` would put the folder inside one that an earlier move has left.
  */
 export function moveAwayCommand(path: string, folder: string): string {
-  const shown = shellPath(path, folder);
-  return `mv ${shown} ${shown}.before-$(date +%F-%H%M%S)`;
+  const from = shortPath(path, folder);
+  return `${shellCommand('mv', [from, `${from}.before-`])}$(date +%F-%H%M%S)`;
 }
 
 /**
  * Prefixes a command with `cd`, because another terminal may open in a folder where `npx` does not find
  * Conclave.
  */
-export const inFolder = (folder: string, command: string): string => `cd ${shellQuote(folder)} && ${command}`;
+export const inFolder = (folder: string, command: string): string =>
+  `${shellCommand('cd', [folder])} && ${command}`;
 
 /**
- * Returns the `--config` argument that a command in this folder needs to use this configuration in any
+ * Returns the `--config` option that a command in this folder needs to use this configuration in any
  * terminal; empty for the default one.
  */
-export function configArgument(config: ClusterConfig, folder: string): string {
+export function configOption(config: ClusterConfig, folder: string): CommandOptions {
   const isDefaultHere = configFilePath(undefined, folder) === config.file;
 
   // Another terminal may lack this one's `CONCLAVE_CONFIG`, so the file must also be the default with an
@@ -126,13 +130,17 @@ export function configArgument(config: ClusterConfig, folder: string): string {
   const hasWrapperScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
   const isDefaultElsewhere = hasWrapperScript || configFilePath(undefined, folder, {}) === config.file;
 
-  return isDefaultHere && isDefaultElsewhere ? '' : ` --config ${shellPath(config.file, folder)}`;
+  return isDefaultHere && isDefaultElsewhere ? {} : { config: shortPath(config.file, folder) };
 }
 
-/** Returns the `--config` and `--data` arguments that a later command needs to find this cluster. */
-export const locationArguments = (config: ClusterConfig, { data }: { readonly data?: string }): string =>
-  configArgument(config, currentFolder()) +
-  (data === undefined ? '' : ` --data ${shellPath(config.dataDir, currentFolder())}`);
+/** Returns the `--config` and `--data` options that a later command needs to find this cluster. */
+export const locationOptions = (
+  config: ClusterConfig,
+  { data }: { readonly data?: string },
+): CommandOptions => ({
+  ...configOption(config, currentFolder()),
+  data: data === undefined ? undefined : shortPath(config.dataDir, currentFolder()),
+});
 
 /**
  * The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is
@@ -172,7 +180,7 @@ export function ownCommand(
   if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
 
   // Elsewhere only a full path works. A link that npx has run may be temporary, so it is not used.
-  const fullPath = shellQuote(isBinLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
+  const fullPath = shellWord(isBinLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
   return JSON_SAFE_TEXT.test(fullPath) ? fullPath : NPX_COMMAND;
 }
 
@@ -193,13 +201,17 @@ export function systemdTemplate(up: readonly Pick<NodeStatus, 'node' | 'unit'>[]
 /** Returns the command that starts a node on its machine. */
 export function commandToStart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
   const unit = systemdTemplate(up);
-  return unit === null ? `npx --no conclave node ${node}` : `systemctl start ${unit}${node}`;
+  return unit === null
+    ? conclaveCommand('node', [node])
+    : shellCommand('systemctl start', [`${unit}${node}`]);
 }
 
 /** Returns the command or instruction that restarts a node on its machine. */
 export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
   const unit = systemdTemplate(up);
-  return unit === null ? `stop it, then npx --no conclave node ${node}` : `systemctl restart ${unit}${node}`;
+  return unit === null
+    ? `stop it, then ${conclaveCommand('node', [node])}`
+    : shellCommand('systemctl restart', [`${unit}${node}`]);
 }
 
 /**

@@ -9,7 +9,7 @@
 
 import { parse } from 'jsonc-parser';
 import { z } from 'zod';
-import { shellQuote } from '../base/shell-quote.ts';
+import { conclaveCommand, type CommandOptions } from '../base/shell-command.ts';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { MAX_TEAM_NAME_LENGTH, TEAM_NAME, isTeamName } from '../chat/state/team-name.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
@@ -230,11 +230,18 @@ export function ignoredSettings(config: ClusterConfig, shared: SharedValues): re
 /** The warning for a key that has no effect. @param where the file, or the nodes whose files have the key. */
 export const ignoredSettingWarning = ({ name, inFile, inForce }: IgnoredSetting, where: string): string =>
   `${name} in ${where} has no effect, because the cluster stores this setting (${inForce || 'not set'}). ` +
-  `Remove it from the file. To apply its value, run npx --no conclave ${settingsArguments([[name, inFile]])}`;
+  `Remove it from the file. To apply its value, run ${settingsCommand([[name, inFile]])}`;
 
 /** Returns the command-line arguments that set these values. They are quoted for a shell. */
-export const settingsArguments = (values: readonly (readonly [name: string, text: string])[]): string =>
-  ['settings', ...values.map(([name, text]) => shellQuote(`${name}=${text}`))].join(' ');
+export const settingsCommand = (
+  values: readonly (readonly [name: string, text: string])[],
+  options?: CommandOptions,
+): string =>
+  conclaveCommand(
+    'settings',
+    values.map(([name, text]) => `${name}=${text}`),
+    options,
+  );
 
 /**
  * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's

@@ -8,9 +8,10 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { conclaveCommand } from '../base/shell-command.ts';
 
 /** Stands for the node's ID in a restart command. The chat page replaces it. */
-export const NODE_PLACEHOLDER = '{node}';
+export const NODE_PLACEHOLDER = '%node%';
 
 const noteFile = (dataDir: string): string => join(dataDir, '.up.json');
 
@@ -34,7 +35,7 @@ export function leaveUpNote(dataDir: string, restartCommand: string): () => void
 /** Returns the command that restarts a node of `conclave up`; null if `up` does not run this cluster. */
 export function restartCommandOfUp(dataDir: string, environment = process.env): string | null {
   if (environment['CONCLAVE_STARTED_BY'] === 'up')
-    return environment['CONCLAVE_RESTART_COMMAND'] ?? `npx --no conclave node ${NODE_PLACEHOLDER}`;
+    return environment['CONCLAVE_RESTART_COMMAND'] ?? conclaveCommand('node', [NODE_PLACEHOLDER]);
 
   try {
     const note = JSON.parse(readFileSync(noteFile(dataDir), 'utf8')) as {

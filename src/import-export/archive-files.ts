@@ -12,6 +12,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32, inflateRawSync } from 'node:zlib';
 import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
+import { shellCommand } from '../base/shell-command.ts';
 import { MIB } from '../base/units.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError, type ArchiveNotes } from './archive.ts';
@@ -74,8 +75,8 @@ export const slackdumpFormatError = (path: string): ArchiveError =>
 const splitZipError = (path: string): ArchiveError => {
   const baseName = path.replace(/\.(?:z\d\d|\d{3})$/i, '').replace(/\.zip$/i, '');
   const howToJoin = /\.\d{3}$/.test(path)
-    ? `cat ${baseName}.zip.* > whole.zip`
-    : `zip -s 0 ${baseName}.zip --out whole.zip, with all parts in one folder`;
+    ? `${shellCommand('cat', [`${baseName}.zip.`])}* > whole.zip`
+    : `${shellCommand('zip -s 0', [`${baseName}.zip`], { out: 'whole.zip' })}, with all parts in one folder`;
   return new ArchiveError(
     `${path} is one part of an archive that was split. Join the parts first: ${howToJoin}. Then import whole.zip.`,
   );

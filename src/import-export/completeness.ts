@@ -71,8 +71,8 @@ export function leftOutSection(files: readonly FileLeftOut[]): readonly string[]
 
 const startOver = ({ importAgain }: CommandFormatter): readonly string[] => [
   'To get the rest, fix the causes, remove the import, and repeat it. That works only for rooms in which nobody has posted:',
-  `  ${importAgain('--undo --yes')}`,
-  `  ${importAgain('--yes')}`,
+  `  ${importAgain({ undo: true, yes: true })}`,
+  `  ${importAgain({ yes: true })}`,
 ];
 
 function skippedFileLines({ count, names, cause, remedy }: SkippedGroup): readonly string[] {

@@ -1,3 +1,4 @@
+import { shellCommand } from '../base/shell-command.ts';
 import { detectJsonEncoding } from '../base/text-encoding.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError } from './archive.ts';
@@ -48,4 +49,4 @@ export function decodeUtf8(bytes: Buffer, where: string): string {
 }
 
 const iconvAdvice = (encoding: string): string =>
-  `Import the original export, or convert the file with "iconv -f ${encoding} -t UTF-8 FILE > NEW".`;
+  `Import the original export, or convert the file with "${shellCommand('iconv', [], { f: encoding, t: 'UTF-8' })} FILE > NEW".`;

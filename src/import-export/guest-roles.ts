@@ -6,6 +6,7 @@
  * if `--as-guests` names that person, because each conversation lets the guest see more.
  */
 
+import { shellWord } from '../base/shell-command.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { KnownPerson } from '../chat/views/export-views.ts';
 import type { ArchivePerson } from './archive.ts';
@@ -103,6 +104,6 @@ export function guestLines({ people, rooms, guests, unnamedGuests }: Plan): read
   return [
     ...lines,
     `Guests here who get no further rooms or conversations: ${unnamedGuests.map(({ name }) => name).join(', ')}`,
-    `To give them those of the export, add --as-guests ${exportNames}.`,
+    `To give them those of the export, add --as-guests ${shellWord(exportNames)}.`,
   ];
 }

@@ -9,6 +9,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { conclaveCommand } from '../base/shell-command.ts';
 import { DAY_MS } from '../base/units.ts';
 import type { ChatMachine } from '../chat/chat-machine.ts';
 import type { CommandBody } from '../chat/commands/index.ts';
@@ -168,7 +169,10 @@ export function defaultsNotices(chat: Chat): readonly string[] {
     );
   if (limits.length > 0)
     notices.push(
-      `Old defaults that delete messages were replaced (${assignments(SAFE, limits)}). To undo that: npx --no conclave limits ${assignments(OLD, limits)}`,
+      `Old defaults that delete messages were replaced (${assignments(SAFE, limits)}). To undo that: ${conclaveCommand(
+        'limits',
+        limits.map((name) => assignments(OLD, [name])),
+      )}`,
     );
 
   const { historyLines } = chat.conversations().limits;

@@ -1,6 +1,7 @@
 /* What a node reports about its site's floating address, which keepalived moves between the machines. */
 
 import { networkInterfaces } from 'node:os';
+import { shellCommand } from '../base/shell-command.ts';
 import { ADDRESS_UNIT, type Site } from '../config/site.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 import type { Fitness } from './fitness.ts';
@@ -25,6 +26,6 @@ export function floatingAddressWarnings(site: Site | undefined, fitness: Fitness
 
   const unit = `${ADDRESS_UNIT}${site.address}`;
   return [
-    `keepalived does not run, so this machine cannot take over ${site.address}. Run there: systemctl enable --now ${unit}`,
+    `keepalived does not run, so this machine cannot take over ${site.address}. Run there: ${shellCommand('systemctl enable --now', [unit])}`,
   ];
 }

@@ -6,6 +6,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
+import { shellCommand } from '../base/shell-command.ts';
 import { decodeText } from '../base/text-encoding.ts';
 import { ConfigError, formatKeyPath } from '../config/config-error.ts';
 import { replaceFile } from '../disk/durable-files.ts';
@@ -83,7 +84,7 @@ export function permissionWarning(file: string): string | null {
   if (dirname(file) === process.env['CREDENTIALS_DIRECTORY']) return null;
   // 0o077 selects the permissions of the group and of all other users.
   if (process.platform === 'win32' || (mode & 0o077) === 0) return null;
-  return `other users of this machine can read the secret in ${file}. Run: chmod 600 ${file}`;
+  return `other users of this machine can read the secret in ${file}. Run: ${shellCommand('chmod 600', [file])}`;
 }
 
 /** Reads the file without parsing it. @throws {ConfigError} if it is missing or unreadable. */

@@ -5,6 +5,7 @@
  * ones are older than a minute, and `lost` ones are on no other node either.
  */
 
+import { conclaveCommand } from '../base/shell-command.ts';
 import type { FilesStatus } from './cluster-events.ts';
 
 /** A node that is up and has its data folder. */
@@ -105,7 +106,7 @@ export const lastCopyWarning = (node: string, files: number): string =>
 
 /** Explains why a replaced node is still a member, and how to end that. */
 export const lastCopyWaitText = (node: string, files: number): string =>
-  `${node} is unreachable, and ${LAST_COPY} of ${filesText(files)}, so its replacement waits. Start ${node}. If it is gone for good, accept the loss with "npx --no conclave members remove ${node}"`;
+  `${node} is unreachable, and ${LAST_COPY} of ${filesText(files)}, so its replacement waits. Start ${node}. If it is gone for good, accept the loss with "${conclaveCommand('members remove', [node])}"`;
 
 /** Formats a number of files, as in `1,203 files`. */
 export const filesText = (count: number): string =>

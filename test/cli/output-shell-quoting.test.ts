@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { shellQuote } from '../../src/base/shell-quote.ts';
-import { configArgument, shellPath } from '../../src/cli/output.ts';
+import { shellWord } from '../../src/base/shell-command.ts';
+import { configOption, shellPath } from '../../src/cli/output.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { validConfigJson } from '../config/valid-config.ts';
 
@@ -9,10 +9,15 @@ describe('shell arguments in suggested commands', () => {
     ['n1', 'n1'],
     ['./a b', "'./a b'"],
     ["it's", "'it'\\''s'"],
+    ['=ls', "'=ls'"],
+    ['a:=ls', "'a:=ls'"],
+    ['~', "'~'"],
+    ['#ops', "'#ops'"],
+    ['a!', "'a!'"],
     ['', "''"],
     ['$(rm)', "'$(rm)'"],
   ])('quotes %j as %s', (word, expected) => {
-    expect(shellQuote(word)).toBe(expected);
+    expect(shellWord(word)).toBe(expected);
   });
 
   it.each([
@@ -31,12 +36,12 @@ describe('shell arguments in suggested commands', () => {
 
   it('adds --config only if the file is not the default one', () => {
     const config = resolveConfig(JSON.stringify(validConfigJson()), '/x/five.json');
-    expect(configArgument(config, '/x')).toBe(' --config ./five.json');
+    expect(configOption(config, '/x')).toEqual({ config: './five.json' });
     expect(
-      configArgument(
+      configOption(
         resolveConfig(JSON.stringify(validConfigJson()), process.cwd() + '/cluster.config.json'),
         process.cwd(),
       ),
-    ).toBe('');
+    ).toEqual({});
   });
 });

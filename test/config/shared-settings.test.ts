@@ -13,7 +13,7 @@ import {
   overridesOf,
   changedByOverrides,
   settingError,
-  settingsArguments,
+  settingsCommand,
   nonDefaultSharedValues,
   validOnly,
   withShared,
@@ -136,8 +136,8 @@ it.each(['http://[::1]:8001', 'https://a$b.example', "https://a'b.example", 'htt
   'quotes %s for the shell in a printed settings command',
   (url) => {
     expect(settingError('publicUrl', url)).toBeNull();
-    const printed = execFileSync('sh', ['-c', `echo ${settingsArguments([['publicUrl', url]])}`]);
-    expect(String(printed)).toBe(`settings publicUrl=${url}\n`);
+    const printed = execFileSync('sh', ['-c', `echo ${settingsCommand([['publicUrl', url]])}`]);
+    expect(String(printed)).toBe(`npx --no conclave settings publicUrl=${url}\n`);
   },
 );
 

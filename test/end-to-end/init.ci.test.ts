@@ -78,6 +78,6 @@ it("conclave init leaves a trial cluster's data alone, and uses a folder of its 
     '192.0.2.13',
   );
   expect(stdout).toContain(`scp -rp ./cluster 192.0.2.12:${realpathSync(folder)}/\n`);
-  expect(stdout).toContain(`cd ${realpathSync(folder)}/cluster && ${BIN} node n2   # on 192.0.2.12\n`);
+  expect(stdout).toContain(`On 192.0.2.12:\n         cd ${realpathSync(folder)}/cluster && ${BIN} node n2\n`);
   expect(statSync(join(folder, 'cluster/cluster.secret.json')).mode & 0o777).toBe(0o600);
 });

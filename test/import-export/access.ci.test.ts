@@ -11,6 +11,7 @@
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
+import { shellCommand, type CommandOptions } from '../../src/base/shell-command.ts';
 import { accessReport } from '../../src/import-export/access-report.ts';
 import { reviewAccess } from '../../src/import-export/access.ts';
 import { withReusedNames } from '../../src/import-export/earlier-import.ts';
@@ -432,12 +433,12 @@ describe('importing again', () => {
 
     const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
     const review = reviewAccess(archive, plan, { ...facts, rooms: roomsWithBenInvited });
-    const commands = { cluster: String, importAgain: String };
+    const commands = { cluster: String, importAgain: (more: CommandOptions) => shellCommand('', [], more) };
     const text = accessReport(archive, plan, { review, gaps: [], joined: new Map() }, commands).join('\n');
 
     // One command restricts #pay. The room that was always private gets a warning and a command of its own.
     expect(text).toMatch(
-      /--restrict=pay\n.*#den has members who were invited here.*: ben\n[^]*--restrict=den$/,
+      /--restrict pay\n.*#den has members who were invited here.*: ben\n[^]*--restrict den$/,
     );
   });
 
@@ -456,7 +457,7 @@ describe('importing again', () => {
     const text = await report(closed);
     expect(text).toContain('#den is private in Slack and open here. Joined since the import: nosy, shy');
     // Only nosy is still in the room. The report then suggests the command that restricts it.
-    expect(text).toMatch(/no access in Slack: nosy\n.*\n.*\$ import --restrict=den/);
+    expect(text).toMatch(/no access in Slack: nosy\n.*\n.*\$ import --restrict den/);
     expect(text).toContain('#den: 1 newer message (2020-09-14)');
     expect(await runImport(closed)).toMatchObject({ lines: 0 });
   });

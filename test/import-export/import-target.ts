@@ -1,6 +1,7 @@
 /* Runs imports and dry runs against an in-memory chat instead of a cluster. */
 
 import { createHash } from 'node:crypto';
+import { shellCommand, type CommandOptions } from '../../src/base/shell-command.ts';
 import type { Archive } from '../../src/import-export/archive.ts';
 import {
   ImportRun,
@@ -135,7 +136,7 @@ export async function dryRunIn(chat: Chat, path: string, choices: ImportChoices 
   const joined = new Map(facts.rooms.map(({ origin }) => [origin, view.importedLines(origin, 0).joined]));
   const commands = {
     cluster: (words: string, name = '') => `$ ${words} ${name}`,
-    importAgain: (more: string) => `$ import ${more}`,
+    importAgain: (more: CommandOptions) => shellCommand('$ import', [], more),
   };
   const newMembers = findNewMembers(archive, found, plan, after, review);
   return accessReport(archive, plan, { review, gaps, lost, newMembers, joined }, commands).join('\n');

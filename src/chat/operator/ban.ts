@@ -53,6 +53,10 @@ export const ban = defineOperatorCommand('ban', {
   formatReply: ({ subject, webhooks, ownedRooms }) =>
     `Banned ${subject}, and logged out all of the account's devices.` +
     listOwnedRooms(`${subject} still owns these rooms:`, ownedRooms, ({ address }) => address) +
-    (ownedRooms.count === 0 ? '' : '\nTo choose a new owner: npx --no conclave rooms owner ROOM NAME') +
+    ownerAdvice(ownedRooms.count) +
     webhookReminder(subject, webhooks),
 });
+
+function ownerAdvice(ownedRooms: number): string {
+  return ownedRooms === 0 ? '' : '\nTo choose a new owner: npx --no conclave rooms owner ROOM NAME';
+}

@@ -1,3 +1,4 @@
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { leaveSomeRooms } from '../rules/departures.ts';
 import { text } from '../schema/field.ts';
 import { withAccount, defineOperatorCommand, listOwnedRooms, webhookReminder } from './operator-command.ts';
@@ -30,11 +31,11 @@ export const deletePerson = defineOperatorCommand('delete', {
       ownedRooms,
       ({ address, owner, ownerActive, hasEnded, abandonedNumber }) => {
         if (abandonedNumber !== undefined)
-          return `${address} has no members left, and is kept. To restore it: npx --no conclave rooms restore ${abandonedNumber} NAME`;
+          return `${address} has no members left, and is kept. To restore it: ${conclaveCommand('rooms restore', [abandonedNumber, 'NAME'])}`;
         if (hasEnded) return `${address} is deleted, because it had no other members`;
         if (owner === null) return `${address} passes to another member shortly, if it has one`;
         if (ownerActive) return `${address} now belongs to ${owner}`;
-        return `${address} now belongs to ${owner}, who is deactivated. To choose an active member: npx --no conclave rooms owner ${address.slice(1)} NAME`;
+        return `${address} now belongs to ${owner}, who is deactivated. To choose an active member: ${conclaveCommand('rooms owner', [address.slice(1), 'NAME'])}`;
       },
     ) +
     webhookReminder(subject, webhooks),

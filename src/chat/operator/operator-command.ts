@@ -5,6 +5,7 @@
  * `ban.ts` for an example.
  */
 
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { changeNothing, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import type { Codecs, ValuesOf } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -265,7 +266,7 @@ export const webhookReminder = (
       // One command changes the URL for all rooms of a webhook.
       // The map keeps one entry for each name.
       [...new Map(webhooks.map((it) => [it.name, it])).values()]
-        .map(({ room, name }) => `\n  npx --no conclave webhooks create ${room.slice(1)} ${name}`)
+        .map(({ room, name }) => `\n  ${conclaveCommand('webhooks create', [room.slice(1), name])}`)
         .join('');
 
 /** Lists the rooms below a heading, each with the text that `describe` returns. Empty if there are none. */

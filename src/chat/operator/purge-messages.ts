@@ -1,3 +1,4 @@
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { changeNothing, refuse } from '../rules/command.ts';
 import { purgeResults } from '../rules/full-purges.ts';
 import { findRoom } from '../rules/rooms.ts';
@@ -51,7 +52,7 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     (count === 0
       ? `Found no messages from ${subject} to delete.`
       : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`) +
-    `\nTo delete all that the account stored, including reactions and webhooks: npx --no conclave users purge ${subject} --dry-run`,
+    `\nTo delete all that the account stored, including reactions and webhooks: ${conclaveCommand('users purge', [subject], { 'dry-run': true })}`,
 });
 
 /**

@@ -5,6 +5,7 @@
  * snapshots and in the state's hash, and `bytes` estimates its memory use.
  */
 
+import { conclaveCommand } from '../../base/shell-command.ts';
 import {
   account,
   accountOrNone,
@@ -322,7 +323,7 @@ export function suspendedWarning({ push, webhooks, login, mail }: SuspendedFeatu
   ] as const;
   const suspended = parts.filter(([isSuspended]) => isSuspended === true);
   const descriptions = suspended.map(([, description]) => description);
-  const remedies = suspended.map(([, , subcommand]) => `npx --no conclave ${subcommand} on (or off)`);
+  const remedies = suspended.map(([, , subcommand]) => `${conclaveCommand(subcommand)} on (or off)`);
   return descriptions.length === 0
     ? null
     : `was restored from a backup. In case this is a rehearsal, ${joinWithAnd(descriptions)}. To decide, run ${joinWithAnd(remedies)}`;

@@ -3,7 +3,7 @@
  * of the settings, or a restore, can reopen it for a user who has left.
  */
 
-import { asArgument } from '../../base/shell-quote.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 
 /** An account that is not banned, and whose last single sign-on is too long ago. */
 export interface ExpiredAccount {
@@ -27,7 +27,10 @@ export function banAdvice(heading: string, { count, first }: ExpiredAccounts): r
   for (const { name, isAdministrator, lastSignOnMs } of first) {
     const role = isAdministrator ? 'administrator, ' : '';
     const day = new Date(lastSignOnMs).toISOString().slice(0, 10);
-    lines.push(`  npx --no conclave users ban ${asArgument(name)}  # ${role}last single sign-on ${day}`);
+    lines.push(
+      `  ${name} (${role}last single sign-on ${day}):`,
+      `    ${conclaveCommand('users ban', [name])}`,
+    );
   }
 
   if (count > first.length)

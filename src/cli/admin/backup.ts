@@ -7,13 +7,23 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { parseAddress } from '../../config/address.ts';
 import { diskErrorCode, systemCode } from '../../disk/disk.ts';
 import { backupFilesFolder, checkBackupFiles, lostFilesNote } from '../../node/backups/backup-files.ts';
 import { readBackup, resemblesBackup } from '../../node/backups/saved-chat.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { filesText } from '../../status/file-copies.ts';
-import { CliError, EXIT, printError, describeChat, printLines, shellPath, formatSize } from '../output.ts';
+import {
+  CliError,
+  EXIT,
+  printError,
+  describeChat,
+  printLines,
+  formatSize,
+  shellPath,
+  shortPath,
+} from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { clusterIdOf, runningNodes, statusAt, withinCluster } from '../api/one-cluster.ts';
 import { withTooOldAsDown } from '../api/too-old.ts';
@@ -139,10 +149,11 @@ function writeErrorText(file: string, problem: unknown): string {
 }
 
 function report({ path, saved }: BackupDraft, snapshot: SavedSnapshot): void {
+  const file = shortPath(path, process.cwd());
   printLines(
     `Saved the whole chat to ${shown(path)} (${formatSize(snapshot.bytes)}).`,
-    `To verify it:   npx --no conclave backup --verify ${shown(path)}`,
-    `To restore it:  npx --no conclave restore ${shown(path)}`,
+    `To verify it:   ${conclaveCommand('backup --verify', [file])}`,
+    `To restore it:  ${conclaveCommand('restore', [file])}`,
   );
 
   const fileBytes = saved.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -12,6 +12,7 @@
  * 4. Build a longer text in a pure function such as `renderMembers`, and test that without a cluster.
  * 5. Run `npm run reference`, and add the subcommand to CHANGELOG.md.
  */
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import {
   CliError,
@@ -188,7 +189,7 @@ export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly str
     if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
     return [
       `To keep ${node}, start it on its machine: ${commandToStart(node, up)}`,
-      `If it is permanently lost, remove it: npx --no conclave members remove ${node}`,
+      `If it is permanently lost, remove it: ${conclaveCommand('members remove', [node])}`,
     ];
   });
 }

@@ -2,8 +2,9 @@
 
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { shellCommand } from '../../base/shell-command.ts';
 import { backupFilesFolder } from '../../node/backups/backup-files.ts';
-import { printError, shellPath } from '../output.ts';
+import { printError, shellPath, shortPath } from '../output.ts';
 import type { Rotation } from './backup-choices.ts';
 import { describeLastCopies } from './describe-files.ts';
 import { backupOfPart } from './nightly-rotation.ts';
@@ -20,18 +21,20 @@ export function deleteBackups(folder: string, names: readonly string[]): void {
 
 export function warnOfRetained(folder: string, { kept, spared }: Rotation): void {
   const shown = (name: string): string => shellPath(join(folder, name), process.cwd());
+  const removal = (name: string): string =>
+    `${shellCommand('rm -r', [shortPath(join(folder, name), process.cwd())])}*`;
 
   for (const name of kept.filter((other) => !spared.has(other)))
     printError(
-      `warning: ${shown(name)} is kept, because its cluster has no newer good backup. Once you no longer need that chat, run: rm -r ${shown(name)}*`,
+      `warning: ${shown(name)} is kept, because its cluster has no newer good backup. Once you no longer need that chat, run: ${removal(name)}`,
     );
 
   for (const [name, files] of spared)
     printError(
       `warning: ${shown(name)} is kept, because the newest backup lacks files that it has. It also retains data that users have deleted since.`,
-      ...describeLastCopies(files, shown(backupFilesFolder(name))),
+      ...describeLastCopies(files, shortPath(join(folder, backupFilesFolder(name)), process.cwd())),
       kept.includes(name)
         ? 'It stays after that too, because its cluster has no newer good backup.'
-        : `It expires once a new backup has them. To give them up instead, run: rm -r ${shown(name)}*`,
+        : `It expires once a new backup has them. To give them up instead, run: ${removal(name)}`,
     );
 }

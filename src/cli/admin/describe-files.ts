@@ -1,5 +1,6 @@
 /* The sentences in which `backup`, `restore` and `recover` report on uploaded files. */
 
+import { shellCommand, shellWord } from '../../base/shell-command.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import type { CheckedFiles } from '../../node/backups/backup-files.ts';
 import { filesText } from '../../status/file-copies.ts';
@@ -29,11 +30,16 @@ const nameFiles = (label: string, files: readonly ReferencedFile[]): readonly st
 export function describeLastCopies(files: readonly ReferencedFile[], folder: string): readonly string[] {
   // The node's folder for files may be gone too, and the node cannot read a copy that belongs to root.
   const target = '/var/lib/conclave/n1/files';
-  const ids = files.map(({ id }) => id).join(' ');
+  const steps = [
+    shellCommand('cd', [folder]),
+    shellCommand('mkdir -p', [target]),
+    shellCommand('cp', [...files.map(({ id }) => id), target]),
+    shellCommand('chown -R conclave', [target]),
+  ];
   const advice =
     files.length > MAX_FILES_IN_COMMAND
-      ? `To put them back, copy them from ${folder} to any node (${GUIDE}).`
-      : `To put them back, copy them into files/ in any node's data folder, as in: cd ${folder} && mkdir -p ${target} && cp ${ids} ${target} && chown -R conclave ${target}`;
+      ? `To put them back, copy them from ${shellWord(folder)} to any node (${GUIDE}).`
+      : `To put them back, copy them into files/ in any node's data folder, as in: ${steps.join(' && ')}`;
   return [...nameFiles('Last copies', files), advice];
 }
 

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { applyEdits, modify } from 'jsonc-parser';
+import { conclaveCommand, shellCommand } from '../../base/shell-command.ts';
 import { decodeText } from '../../base/text-encoding.ts';
 import { formatAddress, formatHost, parseAddress } from '../../config/address.ts';
 import { adoptPath, replaceFile } from '../../disk/durable-files.ts';
@@ -18,8 +19,7 @@ import {
   readSecretFile,
   writeSecretFile,
 } from '../../secrets/secret-file.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
-import { CliError, EXIT, alignTable, printLines, shellPath } from '../output.ts';
+import { CliError, EXIT, alignTable, printLines, shellPath, shortPath } from '../output.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { queryCluster, queryFromSeeds } from '../api/query-cluster.ts';
@@ -62,7 +62,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const { config, keys } = local;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
-      `${name} already has a key. To replace it, revoke it first: npx --no conclave keys revoke ${name} --everywhere`,
+      `${name} already has a key. To replace it, revoke it first: ${conclaveCommand('keys revoke', [name], { everywhere: true })}`,
     );
 
   // The key is derived from the newest secret and this record, so the secret file needs only the record.
@@ -324,7 +324,7 @@ async function queryWithRetries(
     if (timedOut.length === 0) return answers;
     if (attempt === MAX_ATTEMPTS)
       throw new CliError(
-        `${joinWithAnd(timedOut)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: npx --no conclave secret finish --without ${[...without, ...timedOut].join()}`,
+        `${joinWithAnd(timedOut)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: ${conclaveCommand('secret finish', [], { without: [...without, ...timedOut].join() })}`,
       );
   }
 }
@@ -405,21 +405,18 @@ export async function memberAddresses(config: ClusterConfig): Promise<readonly M
 /** Returns shell commands that copy these files to the same folder on the other machines. */
 export function copyCommands(nodes: readonly MemberAddresses[], files: readonly string[]): readonly string[] {
   const hosts = new Set(nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host)));
-  const paths = files.map((file) => shellPath(file, process.cwd())).join(' ');
+  const paths = files.map((file) => shortPath(file, process.cwd()));
   const folder = dirname(files[0] ?? '.');
 
   if (!files.some(isOwnedByAnotherUser))
-    return [...hosts].map(
-      (host) =>
-        `scp ${files.some(isFolder) ? '-rp' : '-p'} ${paths} ${formatHost(host)}:${shellQuote(`${folder}/`)}`,
+    return [...hosts].map((host) =>
+      shellCommand(files.some(isFolder) ? 'scp -rp' : 'scp -p', [...paths, `${formatHost(host)}:${folder}/`]),
     );
 
   // When root unpacks an archive, `tar` keeps the owner of each file.
-  const names = files.map((file) => shellQuote(basename(file))).join(' ');
-  const quotedFolder = shellQuote(folder);
-  return [...hosts].map(
-    (host) => `tar -C ${quotedFolder} -c ${names} | ssh ${host} tar -C ${quotedFolder} -x`,
-  );
+  const pack = shellCommand('tar', [], { C: folder, c: files.map((file) => basename(file)) });
+  const unpack = shellCommand('tar', [], { C: folder, x: true });
+  return [...hosts].map((host) => `${pack} | ${shellCommand('ssh', [host, unpack])}`);
 }
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;

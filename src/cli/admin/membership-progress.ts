@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { LAST_COPY, filesText } from '../../status/file-copies.ts';
 import { findLeader } from '../../status/verdict.ts';
 import { foreignNodeError, isForeign, runningNodes, withinCluster } from '../api/one-cluster.ts';
@@ -198,7 +199,7 @@ const waitingForLeader = ({ answers }: ClusterAnswers): Stage => ({
 
 /** The advice for a stuck replacement. The successor may already vote, so a majority may need both nodes. */
 export const keepBothRunning = (old: string, id: string): string =>
-  `Keep ${old} and ${id} running. To cancel the replacement, run "npx --no conclave members remove ${id}" before you stop ${id}.`;
+  `Keep ${old} and ${id} running. To cancel the replacement, run "${conclaveCommand('members remove', [id])}" before you stop ${id}.`;
 
 /** Returns a warning about the last copy of a file, unless the leader's reply has given one already. */
 export function lastCopyLines(cluster: ClusterAnswers, old: string, reply: string): readonly string[] {

@@ -6,9 +6,10 @@
 import { closeSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationText } from '../../base/duration-text.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { backupFilesFolder } from '../../node/backups/backup-files.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
-import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
+import { CliError, EXIT, printError, printLines, shellPath, shortPath } from '../output.ts';
 import { choosePruning, newestNightly } from './backup-choices.ts';
 import { lockBackupFolder } from './backup-folder-lock.ts';
 import { readInventory, type Inventory } from './backup-inventory.ts';
@@ -82,6 +83,6 @@ function warnAboutLater(
   const latest = backups.findLast(({ atMs }) => !isInFuture(atMs, nowMs));
   if (latest !== undefined && latest.name !== lastGood?.name)
     printError(
-      `warning: the latest backup is not the last good one. Check it: npx --no conclave backup --verify ${shown(latest.name)}`,
+      `warning: the latest backup is not the last good one. Check it: ${conclaveCommand('backup --verify', [shortPath(join(folder, latest.name), process.cwd())])}`,
     );
 }

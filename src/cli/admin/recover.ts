@@ -3,6 +3,7 @@
  * lost its data, or if a log entry triggers a bug that stops every node.
  */
 
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import {
   endOfFolder,
@@ -17,7 +18,7 @@ import { restoreFiles } from '../../node/backups/restore-files.ts';
 import {
   CliError,
   EXIT,
-  locationArguments,
+  locationOptions,
   describeChat,
   printLines,
   shellPath,
@@ -81,7 +82,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const { node, path, end } = source;
 
   const reported = await loadAndReport(source, config, options.before).catch((error: unknown) => {
-    throw explainBug(error, node, locationArguments(config, options)) ?? error;
+    throw explainBug(error, node, locationOptions(config, options)) ?? error;
   });
   for (const other of foldersWithData) {
     if (other.node !== node)
@@ -117,7 +118,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     printLines(
       '',
       `Nothing was changed. If ${condition}, create a new cluster from the data of ${node}:`,
-      `  ${confirmationCommand(node, survivors, config, options)}${losesFiles ? ' --accept-loss' : ''}`,
+      `  ${confirmationCommand(node, survivors, config, { ...options, acceptLoss: losesFiles })}`,
       ...withoutFlagWarning(survivors),
       'The old data folders are renamed, not deleted. On other machines, move the old data folders away before you start the nodes.',
     );
@@ -245,10 +246,14 @@ function confirmationCommand(
   config: ClusterConfig,
   options: RecoverOptions,
 ): string {
-  const without =
-    survivors.length === 0 ? '' : ` --without ${survivors.map((survivor) => survivor.node).join(',')}`;
-  const before = options.before === undefined ? '' : ` --before ${options.before}`;
-  return `npx --no conclave recover ${node}${before} --yes${without}${locationArguments(config, options)}`;
+  const without = survivors.length === 0 ? undefined : survivors.map((survivor) => survivor.node).join(',');
+  return conclaveCommand('recover', [node], {
+    before: options.before,
+    yes: true,
+    without,
+    ...locationOptions(config, options),
+    'accept-loss': options.acceptLoss,
+  });
 }
 
 /** Explains the risk of passing the `--without` option. */

@@ -3,6 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { conclaveCommand, type CommandOptions } from '../../base/shell-command.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import {
   backupFilesFolder,
@@ -15,7 +16,7 @@ import {
 } from '../../node/backups/backup-files.ts';
 import { readBackup, type SavedChat } from '../../node/backups/saved-chat.ts';
 import { filesText } from '../../status/file-copies.ts';
-import { CliError, printError, printLines, shellPath } from '../output.ts';
+import { CliError, printError, printLines, shellPath, shortPath } from '../output.ts';
 import {
   chooseCopies,
   chooseRestore,
@@ -41,7 +42,7 @@ export interface RestoreSource extends FoundFiles {
  * @param options the arguments that a repeated command needs after its path.
  * @throws {CliError} if the operator has to choose; otherwise the errors of `readBackup`.
  */
-export async function readRestoreSource(path: string, options: string): Promise<RestoreSource> {
+export async function readRestoreSource(path: string, options: CommandOptions): Promise<RestoreSource> {
   const chosen = isFolder(path) ? await chooseInFolder(path, options) : path;
   const file = locateBackup(chosen);
   const chat = await readBackup(file, chosen);
@@ -56,7 +57,7 @@ async function findCopies(file: string, files: IntactBackup['files']): Promise<F
   return { checked, placeOf: (upload) => backupFilesFolder(join(folder, placeOf(upload))) };
 }
 
-async function chooseInFolder(folder: string, options: string): Promise<string> {
+async function chooseInFolder(folder: string, options: CommandOptions): Promise<string> {
   const path = absolutePath(folder);
   const inventory = await readInventory(path).catch((cause: Error) => {
     throw new CliError(`${folder} cannot be read (${cause.message}). Check its permissions.`, { cause });
@@ -83,10 +84,12 @@ async function chooseInFolder(folder: string, options: string): Promise<string> 
   for (const backup of choice.intact.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))) {
     const { checked } = await findCopies(locateBackup(join(path, backup.name)), backup.files);
     const loss = describeLoss(backup, checked, choice);
-    const flag = faultyFiles(checked).length > 0 ? ' --accept-loss' : '';
-    commands.push(
-      `  npx --no conclave restore ${shown(backup.name)}${options}${flag}   # this chat (${backup.summary}) ${loss}`,
-    );
+    const file = shortPath(join(path, backup.name), process.cwd());
+    const command = conclaveCommand('restore', [file], {
+      ...options,
+      'accept-loss': faultyFiles(checked).length > 0,
+    });
+    commands.push(`  This chat (${backup.summary}) ${loss}`, `    ${command}`);
   }
   const problem = `${folder} ${describeDoubt(choice)}. Run the command for the one that you want:`;
   throw new CliError([problem, ...commands, ...faults].join('\n'));

@@ -1,6 +1,7 @@
 /* Checks that exactly one machine has the floating address. No single node can see that. */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { shellCommand } from '../../base/shell-command.ts';
 import { ADDRESS_UNIT } from '../../config/site.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 
@@ -15,7 +16,7 @@ export function addressProblems(nodes: readonly NodeStatus[]): readonly string[]
 
   return [
     holders.length === 0
-      ? `No running node has ${address}, so users cannot connect. Read keepalived's log on each machine: journalctl -u ${ADDRESS_UNIT}${address} -n 20`
+      ? `No running node has ${address}, so users cannot connect. Read keepalived's log on each machine: ${shellCommand('journalctl', [], { u: ADDRESS_UNIT + address, n: 20 })}`
       : `${joinWithAnd(holders)} each have ${address}. Allow VRRP, which is IP protocol 112, between the machines`,
   ];
 }

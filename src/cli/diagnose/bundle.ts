@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { release, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { shellWord } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { formatAddress } from '../../config/address.ts';
@@ -20,7 +21,6 @@ import { fetchJson } from './compare-settings.ts';
 import { diagnose, type Diagnosis, type DoctorOptions } from './doctor.ts';
 import { report } from './findings.ts';
 import { formatLogLine } from '../node/node-log.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, explainError, printLines, systemdTemplate, withoutColours } from '../output.ts';
 import { replay } from '../replay/replay.ts';
 import {
@@ -57,7 +57,7 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
   }
 
   printLines(
-    `Wrote ${shellQuote(file)}, with ${sections.length + 1} sections of plain text.`,
+    `Wrote ${shellWord(file)}, with ${sections.length + 1} sections of plain text.`,
     'It has no messages, passwords or secrets. It does name hosts, addresses, paths and operators, so read it before you share it.',
   );
   return EXIT.ok;

@@ -2,6 +2,7 @@
 
 import { durationText } from '../../base/duration-text.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { HOUR_MS, MIB } from '../../base/units.ts';
 import { filesText, lackingText } from '../../status/file-copies.ts';
 import type { DiskStatus, NodeStatus } from '../../status/node-status.ts';
@@ -108,7 +109,7 @@ function diskTooSmall({ files: fileStatus, disk, whenFull }: NodeStatus): readon
   const effect = whenFull === 'refuse' ? 'refuse all new files' : 'delete the oldest files';
   const fix =
     fitsMB * MIB > fileStatus.bytes
-      ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
+      ? `, or lower the limit: ${conclaveCommand('limits', [`filesMB=${fitsMB}`])}`
       : ` or free up space. A limit that fits this disk would ${effect}`;
   return [
     `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(remainingBytes)} more. Use a larger disk${fix}`,

@@ -5,6 +5,7 @@
 
 import { durationText } from '../../base/duration-text.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { DAY_MS } from '../../base/units.ts';
 import type { WebhookSummary } from '../../chat/views/people-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
@@ -216,9 +217,9 @@ const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string
     // `madeBy` is the creator's present role in the room.
     .filter(({ madeBy }) => madeBy === 'nobody-there')
     .map(({ room, name, by: creator }) => {
-      const hookArguments = `${room.slice(1)} ${name}`;
+      const hookArguments = [room.slice(1), name];
       return (
         `The webhook ${name} in ${room} has no owner: ${creator} created it, knows its URL, and is banned, deleted or no longer in the room. ` +
-        `To change its URL: npx --no conclave webhooks create ${hookArguments}. To delete it: npx --no conclave webhooks delete ${hookArguments}`
+        `To change its URL: ${conclaveCommand('webhooks create', hookArguments)}. To delete it: ${conclaveCommand('webhooks delete', hookArguments)}`
       );
     });

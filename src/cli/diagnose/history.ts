@@ -7,6 +7,7 @@
  * responded. All functions are pure.
  */
 
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
 import { HISTORY_SHARE } from '../../chat/state/retention.ts';
 import { isNear } from '../../chat/text/near-limit.ts';
@@ -74,7 +75,9 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   const fix =
     hasLineLimit || hasAgeLimit
       ? KEEP_COMMAND
-      : `npx --no conclave limits historyLines=${Math.min(2 * historyLines, KEEP_HISTORY.storedMessages)}`;
+      : conclaveCommand('limits', [
+          `historyLines=${Math.min(2 * historyLines, KEEP_HISTORY.storedMessages)}`,
+        ]);
   return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];
 }
 
@@ -83,11 +86,11 @@ function adviceForSpace({ history, room: memory, whenFull, limitUsage }: StatusW
   const { lines, linesLeft, limitedBy } = history;
   if (limitedBy === 'memoryMB') {
     const twiceMB = Math.ceil((2 * memory.limitBytes) / MIB);
-    return `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${twiceMB}`;
+    return `Give the nodes more heap, and raise the limit: ${conclaveCommand('limits', [`memoryMB=${twiceMB}`])}`;
   }
 
   // `history=keep` would also lift a `historyDays` that the operator has chosen.
-  const raiseLimit = `Raise the limit: npx --no conclave limits storedMessages=${KEEP_HISTORY.storedMessages}`;
+  const raiseLimit = `Raise the limit: ${conclaveCommand('limits', [`storedMessages=${KEEP_HISTORY.storedMessages}`])}`;
   if (whenFull === 'refuse') {
     const { limit = 0 } = limitUsage.find(({ name }) => name === limitedBy) ?? {};
     return limit < KEEP_HISTORY.storedMessages

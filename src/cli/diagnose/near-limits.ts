@@ -1,6 +1,7 @@
 /* The warnings of `status` and `doctor` about limits that are nearly reached, or that refuse. */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { MAX_LIMITS } from '../../chat/commands/administration/limits.ts';
 import { isNear } from '../../chat/text/near-limit.ts';
 import type { LimitUsage, SenderUsage, Usage } from '../../chat/views/limit-usage.ts';
@@ -97,7 +98,7 @@ function purgeAdvice(bots: readonly string[]): string {
   const [first, ...others] = new Set(bots);
   if (first === undefined) return '';
   if (others.length === 0)
-    return `. Or delete the posts of the webhook: npx --no conclave users purge ${first} --dry-run`;
+    return `. Or delete the posts of the webhook: ${conclaveCommand('users purge', [first], { 'dry-run': true })}`;
 
   const names = joinWithAnd([first, ...others]);
   return `. Or delete the posts of one webhook. Compare the bots ${names}: npx --no conclave users purge BOT --dry-run`;
@@ -120,5 +121,5 @@ function remedy({ name, limit, percent }: LimitUsage): string {
   // After a limit was lowered, more than all of it can be in use.
   const doubled = Math.min(Math.ceil(2 * limit * Math.max(1, percent / 100)), MAX_LIMITS[name]);
   const action = name === 'memoryMB' ? 'Give the nodes more heap, and raise the limit' : 'Raise the limit';
-  return `${action}: npx --no conclave limits ${name}=${doubled}`;
+  return `${action}: ${conclaveCommand('limits', [`${name}=${doubled}`])}`;
 }

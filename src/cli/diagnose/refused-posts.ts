@@ -1,6 +1,7 @@
 /* The check of `conclave doctor` for webhooks whose posts were refused for their destination. */
 
 import { durationText } from '../../base/duration-text.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { hookOf } from '../../chat/state/settings-and-hooks.ts';
 import type { RefusedWebhook } from '../../transport/webhooks/webhook-refusals.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
@@ -32,6 +33,6 @@ export async function refusedPosts({
     latest.values(),
     ({ bot, room, agoMs }) =>
       `A post of the webhook ${hookOf(bot)} in #${room} was refused ${durationText(agoMs)} ago, because it was for a person, an archived room, or a room that the webhook does not have. ` +
-      `Correct the sender's channel, or add the room: npx --no conclave webhooks create ROOM ${hookOf(bot)} --code CODE (this line stays for a day)`,
+      `This line stays for a day. Correct the sender's channel, or add the room: ${conclaveCommand('webhooks create', ['ROOM', hookOf(bot)], { code: 'CODE' })}`,
   );
 }

@@ -4,6 +4,7 @@
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { findLeader } from '../../status/verdict.ts';
 import { pluralize } from '../output.ts';
@@ -112,7 +113,7 @@ function backupCommands(sides: readonly Side[]): string {
   const commands = sides.flatMap(({ leader }) => {
     if (leader === null) return [];
     const address = leader.members.find(({ id }) => id === leader.node)?.http ?? 'ADDRESS';
-    return `npx --no conclave backup ${leader.node}.backup --ask ${address}`;
+    return conclaveCommand('backup', [`${leader.node}.backup`], { ask: address });
   });
   return commands.join('; ');
 }

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { shellCommand } from '../../base/shell-command.ts';
 import { valueText, type SharedValues } from '../../config/shared-settings.ts';
 import { ADDRESS_UNIT, SITE_PORTS, type Site } from '../../config/site.ts';
 import { isPublicUrlSetting } from '../../config/trial.ts';
@@ -73,7 +74,7 @@ async function storeSettings(plan: HttpsPlan, cluster: ClusterOptions): Promise<
 /** Starts keepalived on all machines. @returns a sentence that names the holder. */
 async function startAddress(address: string, hosts: readonly string[], cluster: ClusterOptions) {
   const unit = `${ADDRESS_UNIT}${address}`;
-  for (const host of hosts) runStep(host, `systemctl enable --now ${unit}`);
+  for (const host of hosts) runStep(host, shellCommand('systemctl enable --now', [unit]));
 
   let aloneSinceMs = Infinity;
   const settled = await untilNodes(cluster, SETTLE_TIMEOUT_MS, (nodes) => {
@@ -81,11 +82,16 @@ async function startAddress(address: string, hosts: readonly string[], cluster: 
     const [problem = null] =
       unchecked.length === 0
         ? addressProblems(nodes)
-        : [`keepalived does not run on ${joinWithAnd(unchecked)}. Read its log there: journalctl -u ${unit}`];
+        : [
+            `keepalived does not run on ${joinWithAnd(unchecked)}. Read its log there: ${shellCommand('journalctl', [], { u: unit })}`,
+          ];
 
     aloneSinceMs = problem === null ? Math.min(aloneSinceMs, performance.now()) : Infinity;
     if (performance.now() - aloneSinceMs >= ALONE_FOR_MS) return null;
-    return problem ?? `${address} keeps moving between the machines. To see why: journalctl -u ${unit}`;
+    return (
+      problem ??
+      `${address} keeps moving between the machines. To see why: ${shellCommand('journalctl', [], { u: unit })}`
+    );
   });
   return `${joinWithAnd(holdersIn(settled))} has the address ${address}, and another machine takes it over after a failure.`;
 }

@@ -1,6 +1,6 @@
 /* Moves the machines of a running cluster to another site, one at a time, and back if that fails. */
 
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellCommand } from '../../base/shell-command.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { resolveConfig } from '../../config/load-config.ts';
 import { ADDRESS_UNIT, type Site } from '../../config/site.ts';
@@ -17,7 +17,7 @@ export interface SiteMachine {
 }
 
 export function configOn(host: string, file: string): ClusterConfig {
-  const text = runOn(host, `cat ${shellQuote(file)}`);
+  const text = runOn(host, shellCommand('cat', [file]));
   if (text === null) throw new CliError(`cannot read ${file} on ${host}. Let root log in there with ssh.`);
   return resolveConfig(text, file);
 }
@@ -60,7 +60,7 @@ function changeSite({ host, status, config }: SiteMachine, site: Site | undefine
 
   // An interrupted run may have written the file already.
   const isWaiting = status.waitingSettings.some(({ key }) => /^(site|tls)\./.test(key));
-  if (text !== oldText || isWaiting) runStep(host, `conclave restart ${status.node}`);
+  if (text !== oldText || isWaiting) runStep(host, shellCommand('conclave restart', [status.node]));
 }
 
 function revert({ host, status, config }: SiteMachine, site: Site): void {
@@ -68,12 +68,14 @@ function revert({ host, status, config }: SiteMachine, site: Site): void {
   if (oldAddress !== site.address) stopAddress(host, site);
 
   write(host, config.file, config.text ?? '');
-  runStep(host, `conclave restart ${status.node}`);
-  if (oldAddress !== undefined) runStep(host, `systemctl enable --now ${ADDRESS_UNIT}${oldAddress}`);
+  runStep(host, shellCommand('conclave restart', [status.node]));
+  if (oldAddress !== undefined)
+    runStep(host, shellCommand('systemctl enable --now', [`${ADDRESS_UNIT}${oldAddress}`]));
 }
 
 function stopAddress(host: string, site: Site | undefined): void {
-  if (site?.address !== undefined) runStep(host, `systemctl disable --now ${ADDRESS_UNIT}${site.address}`);
+  if (site?.address !== undefined)
+    runStep(host, shellCommand('systemctl disable --now', [`${ADDRESS_UNIT}${site.address}`]));
 }
 
 function write(host: string, file: string, text: string): void {

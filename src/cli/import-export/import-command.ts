@@ -8,6 +8,7 @@
  * origin is the ID that a chat or conversation had in its export.
  */
 
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
 import { NO_OWNER, reviewAccess, type AccessReview, type Exposure } from '../../import-export/access.ts';
@@ -44,7 +45,6 @@ import type { ImportFacts } from '../../chat/views/export-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { RequestError } from '../api/query-node.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { readAsOperator } from '../admin/people.ts';
 import { guestObstacles } from './guest-options.ts';
@@ -121,31 +121,22 @@ interface Job extends PlannedImport {
 
 /** Builds the follow-up commands that reports suggest, with this run's options. */
 function followUpCommands(file: string, options: ImportOptions): CommandFormatter {
-  const flagsFor = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests' | 'open')[]): string =>
-    names
-      .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
-      .join('');
+  // Every command needs the options that select the cluster. Only another import needs the choices too.
+  const target = { config: options.config, data: options.data, ask: options.ask };
+  const choices = {
+    same: options.same,
+    guests: options.guests,
+    open: options.open,
+    'as-guests': options.asGuests,
+    'take-names': options.takeNames,
+    'keep-access': options.keepAccess,
+    'no-files': options.files === false,
+    'read-mb': options.readMb === DEFAULT_READ_MB ? undefined : options.readMb,
+  };
 
-  // Every command needs the flags that select the cluster. Only another import needs the choices too.
-  const target = flagsFor('config', 'data', 'ask');
-  const choices = [
-    flagsFor('same', 'guests', 'open'),
-    options.asGuests === undefined ? '' : ` --as-guests ${shellQuote(options.asGuests)}`,
-    options.takeNames === true ? ' --take-names' : '',
-    options.keepAccess === true ? ' --keep-access' : '',
-    options.files === false ? ' --no-files' : '',
-    options.readMb === DEFAULT_READ_MB ? '' : ` --read-mb ${options.readMb}`,
-  ].join('');
-
-  // A file name or an argument that begins with `-` would be read as an option.
-  const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
   return {
-    cluster(subcommand, argument) {
-      if (argument === undefined) return `npx --no conclave ${subcommand}${target}`;
-      if (argument.startsWith('-')) return `npx --no conclave ${subcommand}${target} -- ${argument}`;
-      return `npx --no conclave ${subcommand} ${argument}${target}`;
-    },
-    importAgain: (extraFlags) => `npx --no conclave import ${path}${target}${choices} ${extraFlags}`,
+    cluster: (subcommand, ...names) => conclaveCommand(subcommand, names, target),
+    importAgain: (extra) => conclaveCommand('import', [file], { ...target, ...choices, ...extra }),
   };
 }
 
@@ -310,9 +301,9 @@ function howToImport(job: Job, forecast: Forecast, guestProblems: readonly strin
   let warning = wouldLose && acceptsLoss ? `${LOSS_IS_FINAL} ` : '';
   if (guestProblems.length > 0 || (wouldLose && !acceptsLoss)) warning += 'Fix the problems above first. ';
 
-  const flags = acceptsLoss ? '--yes --accept-loss' : '--yes';
+  const flags = { yes: true, 'accept-loss': acceptsLoss };
   return needsSameOption(job)
-    ? `${warning}To import them as different people: ${commands.importAgain(`--same nobody ${flags}`)}`
+    ? `${warning}To import them as different people: ${commands.importAgain({ same: 'nobody', ...flags })}`
     : `${warning}To import: ${commands.importAgain(flags)}`;
 }
 

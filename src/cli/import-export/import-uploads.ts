@@ -9,6 +9,7 @@ import { request, type ClientRequest } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
 import type { ArchiveError, ArchiveFile } from '../../import-export/archive.ts';
 import type { UploadedFile } from '../../import-export/import-run.ts';
@@ -64,7 +65,7 @@ export async function uploadFile(
   context: UploadContext,
 ): Promise<UploadedFile | Skip> {
   if (file.bytes > context.maxSenderBytes) {
-    const command = `npx --no conclave limits filesOfSenderMB=${Math.ceil(file.bytes / MIB)}`;
+    const command = conclaveCommand('limits', [`filesOfSenderMB=${Math.ceil(file.bytes / MIB)}`]);
     const fix = `Raise that with "${command}", or lower fileMB and add --accept-loss to skip such files for good`;
     throw stopAtFile(file, 'it exceeds the allowance of one sender', fix);
   }

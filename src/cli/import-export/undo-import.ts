@@ -68,7 +68,7 @@ function printPreview(
   const removed = removesAny
     ? `${describeRooms(toRemove)}, with ${countWithNoun(messageCount, 'message')}`
     : 'nothing';
-  const howToRemove = removesAny ? ` To remove them: ${commands.importAgain('--undo --yes')}` : '';
+  const howToRemove = removesAny ? ` To remove them: ${commands.importAgain({ undo: true, yes: true })}` : '';
 
   printLines(
     `${chatOrigin} was imported here.`,

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { shellCommand } from '../../base/shell-command.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { EXIT, coloursFor, withoutColours } from '../output.ts';
 import { formatLogLine } from '../node/node-log.ts';
@@ -139,8 +140,11 @@ async function runDemo({ config, cluster, fault, say: print, signal }: DemoConte
   await sleep(SEND_BEFORE_FAULT_MS, undefined, { signal });
 
   const acknowledgedBeforeFault = countAcknowledged(senders);
-  const action = fault === 'kill' ? 'Killing the leader: kill -9' : 'Silencing the leader: kill -STOP';
-  print(`${acknowledgedBeforeFault} messages acknowledged so far. ${action} ${leader.pid}.`);
+  const action =
+    fault === 'kill'
+      ? `Killing the leader: ${shellCommand('kill -9', [leader.pid])}`
+      : `Silencing the leader: ${shellCommand('kill -STOP', [leader.pid])}`;
+  print(`${acknowledgedBeforeFault} messages acknowledged so far. ${action}.`);
   const faultAt = performance.now();
   leader.signal(fault === 'kill' ? 'SIGKILL' : 'SIGSTOP');
   if (fault === 'kill') await leader.exited;
@@ -161,7 +165,7 @@ async function runDemo({ config, cluster, fault, say: print, signal }: DemoConte
   else {
     const waitMs = Math.max(...senders.map((sender) => longestGap(sender.acknowledgedAt, faultAt)));
     print(
-      `The user of ${leader.node} moved to another node, and waited ${Math.round(waitMs)} ms. Resuming ${leader.node}: kill -CONT ${leader.pid}.`,
+      `The user of ${leader.node} moved to another node, and waited ${Math.round(waitMs)} ms. Resuming ${leader.node}: ${shellCommand('kill -CONT', [leader.pid])}.`,
     );
     leader.signal('SIGCONT');
   }

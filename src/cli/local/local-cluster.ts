@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { NodeAddresses, NodeMessage, ParentMessage } from '../node/node.ts';
@@ -18,7 +19,7 @@ import { programFile } from '../../config/folders.ts';
 import { HANGUP_VARIABLE, isHangupIgnored } from '../process-end.ts';
 import { NODE_FLAGS, NODE_VARIABLES } from '../node/node-flags.ts';
 import { formatAddress } from '../../config/address.ts';
-import { configArgument, inFolder, shellPath } from '../output.ts';
+import { configOption, inFolder, shellPath } from '../output.ts';
 
 const POLL_EVERY_MS = 100;
 
@@ -328,7 +329,14 @@ function addMemberCommand(id: NodeId, config: ClusterConfig, folder: string): st
   const node = config.nodes.find((candidate) => candidate.id === id);
   const addresses =
     node === undefined
-      ? ''
-      : ` --peer ${formatAddress(node.peer)} --client ${formatAddress(node.client)} --http ${formatAddress(node.http)}`;
-  return inFolder(folder, `npx --no conclave members add ${id}${addresses}${configArgument(config, folder)}`);
+      ? {}
+      : {
+          peer: formatAddress(node.peer),
+          client: formatAddress(node.client),
+          http: formatAddress(node.http),
+        };
+  return inFolder(
+    folder,
+    conclaveCommand('members add', [id], { ...addresses, ...configOption(config, folder) }),
+  );
 }

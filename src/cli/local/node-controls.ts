@@ -4,6 +4,7 @@
  */
 
 import { timingSafeEqual } from 'node:crypto';
+import { shellCommand } from '../../base/shell-command.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { ControlAction, ControlledNode, ProcessState } from '../../status/cluster-events.ts';
@@ -78,7 +79,7 @@ export class NodeControls {
     const node = this.#options.nodes.find((candidate) => candidate.id === id);
     const process = node === undefined ? undefined : this.#options.cluster.process(node.id);
     if (node === undefined || process === undefined)
-      return refused(`conclave up has not started a node named ${id}.`);
+      return refused(`"conclave up" has not started a node named ${id}.`);
     const answer = await this.#actOn(node, process, action);
     if (answer.kind === 'done') this.notifyChange();
     return answer;
@@ -92,13 +93,19 @@ export class NodeControls {
     switch (action) {
       case 'kill':
         this.#killed.add(process);
-        this.#options.report(node.id, `killed from the cluster page: kill -9 ${process.pid}`);
+        this.#options.report(
+          node.id,
+          `killed from the cluster page: ${shellCommand('kill -9', [process.pid])}`,
+        );
         process.signal('SIGKILL');
         return DONE;
       case 'pause':
         if (state !== 'running') return refused(`${node.id} is already ${state}.`);
         this.#faults.set(process, 'paused');
-        this.#options.report(node.id, `paused from the cluster page: kill -STOP ${process.pid}`);
+        this.#options.report(
+          node.id,
+          `paused from the cluster page: ${shellCommand('kill -STOP', [process.pid])}`,
+        );
         process.signal('SIGSTOP');
         return DONE;
       case 'cut-off':
@@ -119,7 +126,7 @@ export class NodeControls {
         return refused(`${node.id} is already running.`);
       case 'paused':
         this.#faults.delete(process);
-        this.#options.report(node.id, `resumed: kill -CONT ${process.pid}`);
+        this.#options.report(node.id, `resumed: ${shellCommand('kill -CONT', [process.pid])}`);
         process.signal('SIGCONT');
         return DONE;
       case 'cut-off':

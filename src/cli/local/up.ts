@@ -7,17 +7,19 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import { conclaveCommand, shellCommand, type CommandOptions } from '../../base/shell-command.ts';
 import {
   CliError,
   EXIT,
   rewriteCommands,
   coloursFor,
-  configArgument,
+  configOption,
   inFolder,
   moveAwayCommand,
-  shellPath,
   type Colours,
   type Style,
+  shellPath,
+  shortPath,
 } from '../output.ts';
 import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
 import { formatLogLine, isLogin, isRoutine, writeIfRoom } from '../node/node-log.ts';
@@ -318,7 +320,7 @@ const LABEL_WIDTH = 15;
  */
 export function renderBanner(input: BannerInput, paint: Colours): string {
   const { config, folder, nodes, nonMembers } = input;
-  const configFlag = configArgument(config, folder);
+  const options = configOption(config, folder);
   const firstNode = nodes[0]?.addresses;
   const lines = [paint('bold', `Conclave is up: ${input.verdict}.`), ''];
   const addRow = (label: string, value: string): void =>
@@ -330,11 +332,11 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   lines.push('');
 
   // The commands to run in another terminal.
-  addRow('terminal chat', inFolder(folder, `npx --no conclave chat${configFlag}`));
+  addRow('terminal chat', inFolder(folder, conclaveCommand('chat', [], options)));
   if (firstNode !== undefined) addRow('netcat', netcatLine(firstNode.client));
   if (firstNode?.irc !== undefined) addRow('IRC', ircLine(firstNode.irc));
-  addRow('status', inFolder(folder, `npx --no conclave status${configFlag}`));
-  const grant = `npx --no conclave users grant-admin NAME${configFlag}${dataArgument(config, folder)}`;
+  addRow('status', inFolder(folder, conclaveCommand('status', [], options)));
+  const grant = conclaveCommand('users grant-admin', ['NAME'], { ...options, ...dataOption(config, folder) });
   addRow('administrator', inFolder(folder, grant));
   lines.push('');
 
@@ -343,7 +345,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   const clientWidth = Math.max(...nodes.map(({ addresses }) => formatAddress(addresses.client).length));
   for (const { id, pid, addresses } of nodes) {
     const client = formatAddress(addresses.client).padEnd(clientWidth);
-    const kill = paint('cyan', `kill -9 ${pid}`);
+    const kill = paint('cyan', shellCommand('kill -9', [pid]));
     lines.push(
       `  ${id.padEnd(idWidth)}  clients ${client}  http ${formatAddress(addresses.http)}  kill it: ${kill}`,
     );
@@ -362,16 +364,16 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
 
 /** Returns the command that restarts a dead node in another terminal. */
 export function restartCommandLine(config: ClusterConfig, node: string, folder: string): string {
-  const flags = configArgument(config, folder) + dataArgument(config, folder);
-  return inFolder(folder, `npx --no conclave node ${node}${flags}`);
+  const options = { ...configOption(config, folder), ...dataOption(config, folder) };
+  return inFolder(folder, conclaveCommand('node', [node], options));
 }
 
-const dataArgument = ({ dataDirSource, dataDir }: ClusterConfig, folder: string): string =>
-  dataDirSource === 'option' ? ` --data ${shellPath(dataDir, folder)}` : '';
+const dataOption = ({ dataDirSource, dataDir }: ClusterConfig, folder: string): CommandOptions =>
+  dataDirSource === 'option' ? { data: shortPath(dataDir, folder) } : {};
 
 function netcatLine(client: Address): string {
   const { host, port } = withLocalhost(client);
-  return `nc ${host} ${port}`;
+  return shellCommand('nc', [host, port]);
 }
 
 function ircLine(irc: Address): string {

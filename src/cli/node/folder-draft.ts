@@ -12,13 +12,14 @@
 
 import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { shellCommand } from '../../base/shell-command.ts';
 import { systemCode } from '../../disk/disk.ts';
 import { makeFolder, syncFolder } from '../../disk/durable-files.ts';
 import { isMountPoint } from '../../disk/mount-point.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
 import { holdsRecords, readIdentity } from '../../raft/storage/folder-identity.ts';
 import { IdentityError } from '../../raft/storage/stores.ts';
-import { CliError, shellPath } from '../output.ts';
+import { CliError, shellPath, shortPath } from '../output.ts';
 
 const oldPathOf = (path: string, number: number): string => `${path}.old-${number}`;
 const draftOf = (path: string, number: number): string => `${path}.restoring-${number}`;
@@ -137,9 +138,9 @@ export function refuseHalfPublished(path: string): void {
   for (let number = 1; existsSync(oldPathOf(path, number)); number += 1) {
     if (!existsSync(draftOf(path, number))) continue;
 
-    const [from, to] = [oldPathOf(path, number), path].map((it) => shellPath(it, process.cwd()));
+    const paths = [oldPathOf(path, number), path].map((it) => shortPath(it, process.cwd()));
     throw new CliError(
-      `a restore or recovery was interrupted after it had renamed ${to}. Rename that folder back, and then repeat the interrupted command: mv ${from} ${to}`,
+      `a restore or recovery was interrupted after it had renamed ${shellPath(path, process.cwd())}. Rename that folder back, and then repeat the interrupted command: ${shellCommand('mv', paths)}`,
     );
   }
 }
@@ -154,9 +155,10 @@ export function refuseUnfinished(path: string): void {
   const drafts = draftsOf(path);
   if (drafts.length === 0 || hasClusterData(path)) return;
 
-  const [folder, ...leftovers] = [path, ...drafts].map((it) => shellPath(it, process.cwd()));
+  const folder = shellPath(path, process.cwd());
+  const leftovers = drafts.map((it) => shortPath(it, process.cwd()));
   throw new CliError(
-    `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. If another machine has the chat, remove the draft, and this node copies the chat from there. Otherwise let the command finish, or repeat it with the same options: npx --no conclave restore FILE. To remove the draft, and start with an empty data folder, run: rm -r ${leftovers.join(' ')}`,
+    `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. If another machine has the chat, remove the draft, and this node copies the chat from there. Otherwise let the command finish, or repeat it with the same options: npx --no conclave restore FILE. To remove the draft, and start with an empty data folder, run: ${shellCommand('rm -r', leftovers)}`,
   );
 }
 

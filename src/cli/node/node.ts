@@ -7,6 +7,7 @@
 import type { Logger } from 'pino';
 import module from 'node:module';
 import { getHeapStatistics } from 'node:v8';
+import { type CommandOptions } from '../../base/shell-command.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import { LISTEN_FOR_MEMBERS_MS } from '../../node/lone-founder.ts';
 import { RecentLog } from '../../node/monitoring/recent-log.ts';
@@ -15,7 +16,7 @@ import type { RunningNode } from '../../node/start-node.ts';
 import { signUpVariableFault } from '../../config/sign-up-variable.ts';
 import { SecretNeededError } from '../../config/trial.ts';
 import { nodeId } from '../../base/ordered-log.ts';
-import { CliError, EXIT, NotYetError, printError, explainError, locationArguments } from '../output.ts';
+import { CliError, EXIT, NotYetError, printError, explainError, locationOptions } from '../output.ts';
 import { STOP_TIMEOUT_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { createSecretIfMissing, writeAddressFile } from './container.ts';
@@ -76,7 +77,7 @@ export async function nodeCommand(
     const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recentLog);
     for (const sentence of startupMessages) logger.info(sentence);
     if (secretMessage !== null) logger.info(secretMessage);
-    const location = locationArguments(config, options);
+    const location = locationOptions(config, options);
     const nextConfig = (): ClusterConfig => configAtRestart(options, node.id);
     return await runNode({ config, nextConfig, node, logger, recent: recentLog, release, location }, parent);
   } catch (error) {
@@ -135,7 +136,7 @@ interface RunContext {
   readonly recent: RecentLog;
   readonly release: Release;
   /** The arguments with which a suggested command finds this cluster. */
-  readonly location: string;
+  readonly location: CommandOptions;
 }
 
 /** Starts the node, and resolves with the exit code once it has been stopped or has failed. */

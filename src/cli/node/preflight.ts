@@ -12,6 +12,7 @@ import { lookup } from 'node:dns/promises';
 import { createServer } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { randomInt } from 'node:crypto';
+import { shellCommand, shellWord } from '../../base/shell-command.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import {
@@ -24,8 +25,7 @@ import {
 import { isLoopback } from '../../config/ip-address.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { lastValidConfig } from '../../config/last-valid.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
-import { CliError, NotYetError, shellPath } from '../output.ts';
+import { CliError, NotYetError, shortPath } from '../output.ts';
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
 import { formatAddress, isWildcardHost } from '../../config/address.ts';
 import { ConfigError } from '../../config/config-error.ts';
@@ -122,9 +122,11 @@ function withLegacyDataFolder(
   const warning = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
   if (hasNodeData(localFolder))
     return { ...withLocalFolder, notices: [`${warning} Move that folder to a safe place.`] };
-  const target = shellPath(localFolder, folder);
+  const target = shortPath(localFolder, folder);
+  // The `*` must stay outside the quotes, so the command is built in two halves.
+  const move = `${shellCommand('mv', [`${legacyFolder}/`])}${shellCommand('*', [`${target}/`])}`;
   throw new CliError(
-    `${warning} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
+    `${warning} Stop any nodes that use them, then run: ${shellCommand('mkdir -p', [target])} && ${move} (or start without them: --data ${shellWord(target)})`,
   );
 }
 
@@ -190,7 +192,7 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
 
   // The built-in configuration of an installed package should not be edited, so suggest a copy.
   if (isBelowNodeModules(config.file)) {
-    const copy = `cp ${shellPath(config.file, process.cwd())} .`;
+    const copy = shellCommand('cp', [shortPath(config.file, process.cwd()), '.']);
     return new CliError(
       `${error.message} To use other addresses, copy the configuration to this folder (${copy}) and change ${key} there.`,
       { cause: error },
@@ -324,10 +326,10 @@ export function howToStop(running: readonly RunningProcess[]): string {
 
   const units = running.flatMap(({ unit }) => (unit === undefined ? [] : [unit.replace(/\.service$/, '')]));
   if (units.length === running.length)
-    return `${stillRun}. ${toStop}, run: systemctl stop ${units.join(' ')}`;
+    return `${stillRun}. ${toStop}, run: ${shellCommand('systemctl stop', units)}`;
 
   const pids = running.map(({ pid }) => String(pid));
-  return `${stillRun} (process${isOne ? '' : 'es'} ${joinWithAnd(pids)}), perhaps in another terminal. ${toStop}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
+  return `${stillRun} (process${isOne ? '' : 'es'} ${joinWithAnd(pids)}), perhaps in another terminal. ${toStop}, press Ctrl-C there, or run: ${shellCommand('kill', pids)}`;
 }
 
 /** The ports to try are below most systems' ephemeral range, so outgoing connections will not take them. */

@@ -185,7 +185,7 @@ function unverifiedTexts(replays: readonly ReplayedRecording[]): readonly string
   const nodesByReason = new Map<string, readonly string[]>();
   for (const { node, release, verdict } of replays) {
     if (verdict !== 'unverified') continue;
-    const reason = `release ${release} differs from this command's core (${CORE_RELEASE}). Steps that this core does not reproduce are left out. Use the conclave command of ${release}.`;
+    const reason = `release ${release} differs from this command's core (${CORE_RELEASE}). Steps that this core does not reproduce are left out. Use Conclave ${release} for the replay.`;
     nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
   }
   return [...nodesByReason].map(

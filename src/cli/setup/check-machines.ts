@@ -2,7 +2,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellCommand } from '../../base/shell-command.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';
 import { ownVersion } from '../../config/folders.ts';
 import { SITE_PORTS, type Site } from '../../config/site.ts';
@@ -75,7 +75,7 @@ function publicPortsOf(plan: HttpsPlan | null): readonly number[] {
 /** Runs `machine-check.ts` on a machine. Returns its report, or a sentence if there is none. */
 function reportOf(host: string, needs: MachineNeeds): MachineReport | string {
   // The command ends in `true`, so only ssh can fail.
-  const check = `conclave check-machine ${shellQuote(JSON.stringify(needs))}`;
+  const check = shellCommand('conclave check-machine', [JSON.stringify(needs)]);
   const output = runOn(host, `command -v conclave && ${check}; true`);
   if (output === null)
     return `cannot log in to ${host} with ssh. Check that machine and its address, and let root log in with a key.`;

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import { conclaveCommand, shellCommand } from '../../base/shell-command.ts';
 import { formatAddress, formatHost } from '../../config/address.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
@@ -33,7 +34,6 @@ import { DOCTOR_STEP, firstInvitationCode, firstSite, loopbackAdvice, signUpStep
 import { NIGHTLY_COMMANDS, NIGHTLY_NOTE } from './nightly-timer.ts';
 import { startCluster } from './start-cluster.ts';
 import { isHere, requireUnit, resumable, ssh } from './system.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
 import { copyCommands, formatSteps } from '../admin/keys.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
@@ -190,7 +190,9 @@ function printNextSteps(
   // A new shell on another machine opens in another folder.
   const inClusterFolder = (command: string): string => (unit === null ? inFolder(folder, command) : command);
   const start = (id: string): string =>
-    unit === null ? inClusterFolder(`npx --no conclave node ${id}`) : `systemctl enable --now ${unit}${id}`;
+    unit === null
+      ? inClusterFolder(conclaveCommand('node', [id]))
+      : shellCommand('systemctl enable --now', [`${unit}${id}`]);
 
   const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
   const toCopy = folder === process.cwd() ? [configFile, secretFile] : [folder];
@@ -198,7 +200,10 @@ function printNextSteps(
   const steps = formatSteps([
     [`${installStep} Then copy both files to them:`, copyCommands(nodes, toCopy)],
     ...(cert === undefined || key === undefined ? [] : [certificateStep(cert, key)]),
-    ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
+    [
+      'Start the node on each machine:',
+      nodes.flatMap(({ id, peer }) => [`On ${peer.host}:`, `  ${start(id)}`]),
+    ],
     ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
     ...(unit === null ? [] : [[NIGHTLY_STEP, NIGHTLY_COMMANDS] as const]),
     [signUpText, [signUpLine]],
@@ -216,7 +221,7 @@ function printNextSteps(
     '',
     ...(unit === null ? [] : [...NIGHTLY_NOTE, '']),
     ...advice,
-    `To chat, open ${firstSite(nodes)}/, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
+    `To chat, open ${firstSite(nodes)}/, or run: ${conclaveCommand('chat', [], { nodes: clients })}`,
   );
 }
 
@@ -248,7 +253,7 @@ function refuseOtherFiles(host: string, files: readonly string[]): void {
   if (isHere(host)) return;
 
   // Prints a line for each file that exists. It ends in `true`, so only ssh can fail.
-  const output = ssh(host, `sha256sum ${files.map(shellQuote).join(' ')} 2> /dev/null; true`);
+  const output = ssh(host, `${shellCommand('sha256sum', files)} 2> /dev/null; true`);
   if (output === null) throw new CliError(`cannot log in to ${host} with ssh. Let root log in with a key.`);
 
   const hashOf = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
@@ -281,7 +286,7 @@ function nodeCountAdvice(nodeCount: number): readonly string[] {
 /** The step that checks the certificate. It is not copied, because each machine may have its own. */
 const certificateStep = (cert: string, key: string): readonly [string, readonly string[]] => [
   "Check that the node's user can read the certificate and its key on every machine:",
-  [`ls -l ${shellQuote(resolve(cert))} ${shellQuote(resolve(key))}`],
+  [shellCommand('ls -l', [resolve(cert), resolve(key)])],
 ];
 
 async function askForHosts(): Promise<readonly string[]> {

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { shellCommand } from '../../base/shell-command.ts';
 import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
 import { printError, printLines } from '../output.ts';
 import { isHere, runOn } from './system.ts';
@@ -43,7 +44,7 @@ export function startNightlyBackupsHere(): void {
 function runOrWarn(commands: readonly string[], host: string): void {
   const isLocal = isHere(host);
   for (const command of commands) {
-    printLines(isLocal ? command : `ssh ${host} ${command}`);
+    printLines(isLocal ? command : shellCommand('ssh', [host, command]));
     if (runOn(host, command) !== null) continue;
 
     printError(

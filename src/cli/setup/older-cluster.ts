@@ -3,6 +3,7 @@
  * refused by its peers, or serve nothing, and the second restart would then stop the chat.
  */
 
+import { shellCommand } from '../../base/shell-command.ts';
 import { FLOOR } from '../../chat/version-table.ts';
 import { UPGRADE_GUIDE, type NodeStatus } from '../../status/node-status.ts';
 import { runningNodes } from '../api/one-cluster.ts';
@@ -18,16 +19,16 @@ export function refuseOlderCluster(id: string, answers: readonly NodeAnswer[]): 
   const cause = olderClusterCause(runningNodes({ answers }));
   if (cause === null) return;
 
-  const commands = (verb: string): readonly string[] =>
-    answers.map(({ node }) => `     systemctl ${verb} ${systemdTemplate() ?? 'conclave@'}${node}`);
+  const commands = (words: string): readonly string[] =>
+    answers.map(({ node }) => `     ${shellCommand(words, [`${systemdTemplate() ?? 'conclave@'}${node}`])}`);
   const lines = [
     `${id} was not restarted. ${cause}, so the nodes cannot be upgraded one at a time.`,
     `1. Read ${UPGRADE_GUIDE}`,
     '2. Stop every node, each on its machine. The chat pauses until step 4.',
-    ...commands('stop'),
+    ...commands('systemctl stop'),
     '3. Install this release on every machine.',
     '4. Start every node, each on its machine.',
-    ...commands('start'),
+    ...commands('systemctl start'),
     `Each node first copies its log and snapshots. The leader then switches to data format ${FLOOR}.`,
   ];
   throw new CliError(lines.join('\n'));

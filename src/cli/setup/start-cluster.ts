@@ -1,6 +1,7 @@
 /* `conclave init --start` after its files are written: it copies them, and starts the cluster. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { shellCommand } from '../../base/shell-command.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { copyCommands } from '../admin/keys.ts';
 import { queryCluster } from '../api/query-cluster.ts';
@@ -33,7 +34,8 @@ export async function startCluster(
 
   const others = nodes.filter(({ peer }) => !isHere(peer.host));
   for (const command of copyCommands(others, files)) runStep('localhost', command);
-  for (const { id, peer } of nodes) runStep(peer.host, `systemctl enable --now ${systemdTemplate()}${id}`);
+  for (const { id, peer } of nodes)
+    runStep(peer.host, shellCommand('systemctl enable --now', [`${systemdTemplate()}${id}`]));
   const verdict = await untilComplete(config);
 
   startNightlyBackupsOn(hosts);

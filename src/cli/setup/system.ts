@@ -5,7 +5,7 @@ import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellCommand } from '../../base/shell-command.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import { CliError, EXIT, printError, printLines, systemdTemplate } from '../output.ts';
 
@@ -20,10 +20,11 @@ export function requireUnit(command: string, alternative: string): string {
 }
 
 /** Prints and runs `systemctl`. Its errors go to the terminal. @returns whether it succeeded. */
-export function systemctl(...args: readonly string[]): Promise<boolean> {
-  printLines(`systemctl ${args.join(' ')}`);
+export function systemctl(verb: 'enable' | 'restart', unit: string): Promise<boolean> {
+  const args = verb === 'enable' ? ['enable', '--now'] : ['restart'];
+  printLines(shellCommand(verb === 'enable' ? 'systemctl enable --now' : 'systemctl restart', [unit]));
   return new Promise((resolve) => {
-    spawn('systemctl', args, { stdio: 'inherit' })
+    spawn('systemctl', [...args, unit], { stdio: 'inherit' })
       .once('error', () => resolve(false))
       .once('close', (code) => resolve(code === 0));
   });
@@ -46,7 +47,10 @@ export function disableUnit(unit: string): void {
 export function failureOf(unit: string): string {
   const { stdout } = spawnSync('journalctl', ['-u', unit, '-o', 'cat', '-n', '10'], { encoding: 'utf8' });
   const line = (stdout ?? '').split('\n').findLast((text) => text.startsWith('conclave: '));
-  return line?.slice('conclave: '.length) ?? `Read its log: journalctl -u ${unit} -o cat -n 20`;
+  return (
+    line?.slice('conclave: '.length) ??
+    `Read its log: ${shellCommand('journalctl', [], { u: unit, o: 'cat', n: 20 })}`
+  );
 }
 
 /**
@@ -89,7 +93,7 @@ export class StepError extends CliError {}
 
 /** Prints and runs a shell command on a machine. @throws {StepError} */
 export function runStep(host: string, command: string): void {
-  printLines(isHere(host) ? command : `ssh ${host} ${command}`);
+  printLines(isHere(host) ? command : shellCommand('ssh', [host, command]));
   if (runOn(host, command) === null) throw new StepError('that command failed.');
 }
 
@@ -107,14 +111,14 @@ export async function resumable(setUp: () => Promise<void>): Promise<number> {
 
 /** Returns a shell command that replaces a file with its input, if all of `text` has arrived there. */
 export function replacementCommand(file: string, text: string): string {
-  const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
+  const temporary = `${file}.new`;
   return [
     // The copy has the file's owner and permissions.
-    `cp -p --remove-destination ${path} ${tempPath}`,
-    `cat > ${tempPath}`,
+    shellCommand('cp -p --remove-destination', [file, temporary]),
+    shellCommand('cat >', [temporary]),
     // A connection that breaks looks like the end of the input, so `cat` succeeds even then.
-    `wc -c < ${tempPath} | grep -qw ${Buffer.byteLength(text)}`,
-    `mv ${tempPath} ${path}`,
+    `${shellCommand('wc -c <', [temporary])} | ${shellCommand('grep -qw', [Buffer.byteLength(text)])}`,
+    shellCommand('mv', [temporary, file]),
   ].join(' && ');
 }
 

@@ -22,7 +22,7 @@ import { reloadConfig, settingsOf } from '../../config/load-config.ts';
 import {
   ignoredSettings,
   ignoredSettingWarning,
-  settingsArguments,
+  settingsCommand,
   withShared,
   type SharedValues,
 } from '../../config/shared-settings.ts';
@@ -328,7 +328,7 @@ export class SettingsFile {
 
       this.#logger.warn(
         { setting: name },
-        `${name} was removed from ${file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
+        `${name} was removed from ${file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run ${settingsCommand([[name, '']])}`,
       );
     }
   }

@@ -6,6 +6,7 @@
  *   limits in the file apply only to a new cluster, and `conclave limits` changes them afterwards.
  */
 
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { HOUR_MS, MIB } from '../../base/units.ts';
 import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/administration/limits.ts';
 import {
@@ -217,8 +218,8 @@ export function limitsCommandHint(
   if (isModeEdited && inForce.whenFull && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
   if (keys.length === 0) return null;
 
-  const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');
-  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${changes}`;
+  const changes = keys.map((key) => `${key}=${limits[key]}`);
+  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run ${conclaveCommand('limits', changes)}`;
 }
 
 /**

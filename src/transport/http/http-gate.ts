@@ -8,6 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import proxyAddr from '@fastify/proxy-addr';
 import { UNLISTED_PROXY } from '../../base/released-phrases.ts';
+import { conclaveCommand } from '../../base/shell-command.ts';
 import { httpsUrlOf } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { isLoopback, unmapIPv4 } from '../../config/ip-address.ts';
@@ -283,7 +284,7 @@ export class ClientAddresses {
       return `${UNLISTED_PROXY} of the configuration. If it is yours, add it there`;
 
     const proxies = [...(this.#rules.httpProxies ?? NONE), proxy].join(',');
-    return `${UNLISTED_PROXY}. If it is yours, run npx --no conclave settings strangers.httpProxies=${proxies}`;
+    return `${UNLISTED_PROXY}. If it is yours, run ${conclaveCommand('settings', [`strangers.httpProxies=${proxies}`])}`;
   }
 
   /**

@@ -187,13 +187,13 @@ describe('conclave restore FOLDER', () => {
       problem: expect.stringContaining('newer than the nightly'),
     });
     expect(choices).toEqual([
-      expect.stringMatching(
-        /restore \.\/backups\/before-move\.backup .*\(3 accounts.* loses 1 file \(plan\.pdf\)$/,
-      ),
-      expect.stringMatching(`${nightly} .*\\(1 account.* loses the later messages in before-move.backup$`),
+      expect.stringMatching(/\(3 accounts.* loses 1 file \(plan\.pdf\)$/),
+      expect.stringContaining('restore ./backups/before-move.backup'),
+      expect.stringMatching(/\(1 account.* loses the later messages in before-move\.backup$/),
+      expect.stringContaining(nightly),
     ]);
 
-    const printed = /restore (.*?) +#/.exec(choices[0]!)![1]!.split(' ');
+    const printed = /restore (.*)/.exec(choices[1]!)![1]!.split(' ');
     expect(await conclave({ folder: root }, 'restore', ...printed)).toContain('It has 3 accounts');
     expect(existsSync(join(root, 'data/n1'))).toBe(true);
   });

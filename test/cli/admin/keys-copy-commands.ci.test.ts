@@ -29,7 +29,7 @@ it.runIf(process.getuid?.() === 0)(
   () => {
     chownSync(file, 4711, 4712);
     expect(copyCommands(nodes, [file])).toEqual([
-      `tar -C ${folder} -c cluster.secret.json | ssh 192.0.2.12 tar -C ${folder} -x`,
+      `tar -C ${folder} -c cluster.secret.json | ssh 192.0.2.12 'tar -C ${folder} -x'`,
     ]);
   },
 );

@@ -27,7 +27,7 @@ it('doctor names expired accounts as information, but not in a support bundle', 
   );
   const [all, ofNodes] = [await findings('all'), await findings('nodes-only')];
 
-  expect(all.known).toContainEqual(expect.stringContaining('\n  npx --no conclave users ban lee '));
+  expect(all.known).toContainEqual(expect.stringContaining('):\n    npx --no conclave users ban lee'));
   expect(JSON.stringify(ofNodes)).not.toContain('users ban');
 });
 

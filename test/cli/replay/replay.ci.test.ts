@@ -325,7 +325,7 @@ describe('the verdict of a replay', () => {
     expect(replayAll({ ...differingAt(0, failover()[0]), release: '0.0.1' })).toMatchObject({
       verdict: 'unverified',
       title: 'No election can be shown.',
-      warnings: [expect.stringContaining('Use the conclave command of 0.0.1')],
+      warnings: [expect.stringContaining('Use Conclave 0.0.1 for the replay')],
     });
   });
 

@@ -56,7 +56,7 @@ async function conclave(line: string): Promise<{ readonly code: number; readonly
 async function untilFailed(): Promise<string | undefined> {
   const error = await within('the node failed', node.failed);
   await node.stop();
-  return explainBug(error, 'n1', '')?.stack;
+  return explainBug(error, 'n1', {})?.stack;
 }
 
 /** Sends three messages in one entry, of which the second triggers the bug. Returns the entry's index. */

@@ -1,6 +1,7 @@
 /* The lines in replies to operators about what a guest can see. */
 
 import { runView } from '../../../base/run-view.ts';
+import { conclaveCommand } from '../../../base/shell-command.ts';
 import { EXPOSURES, exposureOf } from '../../../chat/rules/guests.ts';
 import { describeOtherGuests, describeOthersOfLink, otherGuestsOf } from '../../../chat/text/other-guests.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
@@ -52,7 +53,7 @@ export async function describeNewGuest(
   const owners = owned.map(({ index, name }) => {
     const owner = views.roomAt(index)?.owner ?? null;
     return owner === null
-      ? `${name} has no owner now. To choose one: npx --no conclave rooms owner ${name.slice(1)} NAME`
+      ? `${name} has no owner now. To choose one: ${conclaveCommand('rooms owner', [name.slice(1), 'NAME'])}`
       : `${owner} now owns ${name}.`;
   });
 

@@ -3,6 +3,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { conclaveCommand } from '../../../base/shell-command.ts';
 import { MIB } from '../../../base/units.ts';
 import {
   CHAT_LIMITS,
@@ -168,7 +169,7 @@ function retentionText(source: AdminSource): string {
   const days = source.conversationLimits().historyDays;
   return days === MAX_LIMITS.historyDays
     ? `Messages expire only after 100 years (historyDays=${days}).`
-    : `Messages are still deleted by age (historyDays=${days}). To keep them: npx --no conclave limits historyDays=${MAX_LIMITS.historyDays}`;
+    : `Messages are still deleted by age (historyDays=${days}). To keep them: ${conclaveCommand('limits', [`historyDays=${MAX_LIMITS.historyDays}`])}`;
 }
 
 /** The reply to an invalid body. If the body names an unknown limit, the reply lists the known ones. */

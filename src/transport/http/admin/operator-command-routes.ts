@@ -8,6 +8,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
+import { conclaveCommand } from '../../../base/shell-command.ts';
 import { NEWEST } from '../../../chat/version-table.ts';
 import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
 import { offeredCommands } from '../../../chat/operator/offered-commands.ts';
@@ -169,7 +170,7 @@ class CommandCall {
 
     return this.#knownInvitations.map((number) =>
       isStillValid(number, this.#source.views())
-        ? `Could not revoke invitation ${number}, whose code this user has. To try again: npx --no conclave invitations delete ${number}`
+        ? `Could not revoke invitation ${number}, whose code this user has. To try again: ${conclaveCommand('invitations delete', [number])}`
         : `Revoked invitation ${number}, whose code this user has. If others still need one: npx --no conclave invitations create`,
     );
   }
@@ -199,7 +200,7 @@ class CommandCall {
 }
 
 const revokeKeyAdvice = (key: string): string =>
-  `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key} --everywhere`;
+  `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: ${conclaveCommand('keys revoke', [key], { everywhere: true })}`;
 
 /**
  * Returns the hash of a password, invitation code or webhook code, which is all that the cluster stores.

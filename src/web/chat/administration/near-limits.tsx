@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { shellCommand } from '../../../base/shell-command.ts';
 import { parseFields } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
@@ -70,7 +71,7 @@ function Warning({ line }: { readonly line: string }): JSX.Element {
         {bots.length > 0 && say('purgeWebhook')}
       </p>
       {bots.map((bot) => (
-        <code key={bot}>conclave users purge {bot} --dry-run</code>
+        <code key={bot}>{shellCommand('conclave users purge', [bot], { 'dry-run': true })}</code>
       ))}
     </>
   );

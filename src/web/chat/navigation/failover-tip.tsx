@@ -5,6 +5,7 @@
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { shellCommand } from '../../../base/shell-command.ts';
 import { siteNodes } from '../../shared/connections/site-nodes.ts';
 import { formatList, say, sayWith } from '../i18n/say.ts';
 import type { ConnectionState } from '../model/chat-state.ts';
@@ -34,7 +35,7 @@ export function FailoverTip({ connection }: TipProps): JSX.Element | null {
   );
 }
 
-/** `command` restarts a node, and has `{node}` in place of its ID. */
+/** `command` restarts a node, and has `%node%` in place of its ID. */
 function Tip({ connection, command }: TipProps & { readonly command: string }): JSX.Element | null {
   const storage = browserStorage('localStorage');
   const cluster = useClusterSummary();
@@ -64,7 +65,12 @@ function Tip({ connection, command }: TipProps & { readonly command: string }): 
       <div>
         <strong>{news || say('Kill a server, and keep typing')}</strong>
         {invites && (
-          <p>{sayWith('failoverTip', { n: running.length, command: <code>kill -9 {pidToKill}</code> })}</p>
+          <p>
+            {sayWith('failoverTip', {
+              n: running.length,
+              command: <code>{shellCommand('kill -9', [pidToKill])}</code>,
+            })}
+          </p>
         )}
         <p>
           {leader === null ? leaderless : say('leadsNow', { node: leader })}{' '}
@@ -75,7 +81,7 @@ function Tip({ connection, command }: TipProps & { readonly command: string }): 
         </p>
         {down.map((node) => (
           <p key={node}>
-            {say('bringBack', { node })} <code>{command.replace('{node}', node)}</code>
+            {say('bringBack', { node })} <code>{command.replace('%node%', node)}</code>
           </p>
         ))}
       </div>

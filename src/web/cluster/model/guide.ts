@@ -5,6 +5,7 @@
  */
 
 import { joinWithAnd } from '../../../base/join-with-and.ts';
+import { shellCommand } from '../../../base/shell-command.ts';
 import { quorumOf, survivesKill } from '../../../status/verdict.ts';
 import { presenceOf, type ClusterView } from './cluster-view.ts';
 import { failoversIn } from './failovers.ts';
@@ -43,7 +44,7 @@ export function guideText(view: ClusterView, { kind, leader, spare }: Verdict, n
   const pid = voters.find(({ id }) => id === leader)?.info?.pid;
   const hasButtons = view.controls?.some((node) => node.pid === pid) === true;
   if (!hasButtons)
-    return `Kill the leader, ${leader}, with “kill -9 ${pid}”. The others will elect a new one.`;
+    return `Kill the leader, ${leader}, with “${shellCommand('kill -9', [pid ?? 'PID'])}”. The others will elect a new one.`;
 
   return failoversIn(view.events).some(({ cause }) => cause === 'died')
     ? 'That is Raft. For a harder test, pause the leader. When it resumes, it still believes that it is the leader.'

@@ -54,7 +54,7 @@ describe('the reply to sso setup', () => {
     await post('/people/eve/ban');
 
     const message = await post('/login', { ...SETTINGS, issuer: 'https://new.example' });
-    expect(message).toMatch(/:\n.* set-email eve ADDRESS {2}# banned\n.* sso unlink --all$/);
+    expect(message).toMatch(/:\neve \(banned\):\n.* set-email eve ADDRESS\n.* sso unlink --all$/);
     for (const body of [{}, { name: 'ann', all: true }])
       expect(await post('/login/unlink', body)).toContain('either the name of an account, or --all');
     expect(await post('/login/unlink', { all: true })).toMatch(/^Unlinked 2 accounts[^]*set-email eve/);
@@ -118,7 +118,7 @@ describe('expired accounts', () => {
     expect(await request('GET', '/login/expired')).toMatchObject(listed);
 
     expect(await post('/login', { issuer: 'off' })).toContain(
-      'lee  # administrator, last single sign-on 1970-01-31',
+      'lee (administrator, last single sign-on 1970-01-31):\n    npx --no conclave users ban lee\n',
     );
     expect(await request('GET', '/login/expired')).toMatchObject(listed);
     expect(await operatedChat().request('GET', '/login/expired')).toEqual({ count: 0, first: [] });
@@ -136,9 +136,7 @@ describe('expired accounts', () => {
       chat.do(chat.connect(), { kind: 'vouch', company: name, name, mail: '', displayName: '' });
     chat.advanceTime(5 * DAY_MS);
 
-    expect(await post('/login', { issuer: 'off' })).toMatch(
-      /ban u97x .*\n {2}and 2 more: .*users list --json$/,
-    );
+    expect(await post('/login', { issuer: 'off' })).toMatch(/ban u97x\n {2}and 2 more: .*users list --json$/);
   });
 });
 
