@@ -28,6 +28,8 @@ const GROUPS: readonly (readonly Name[])[] = [
   ['ann', 'ben', 'gus', 'rita'],
 ];
 const STEPS = 90;
+/** A test's client never frees its request numbers, of which it has 1,024. */
+const STEPS_PER_DEVICE = 30;
 
 const rivalOf = (guest: Guest): Guest => (guest === 'gus' ? 'rita' : 'gus');
 const isGuest = (name: string): name is Guest => name === 'gus' || name === 'rita';
@@ -57,12 +59,15 @@ class Rivals {
     this.#dice = new Dice(seed);
     this.#reached = reached;
 
-    const { ann, gus, rita } = this.chat;
+    const { ann } = this.chat;
     ann.must('create|#acme2|invited', 'create|#rival2|invited|all', 'add|#acme2|gus', 'add|#rival2|rita');
     ann.must('add|#acme2|ben', 'add|#rival|ben', 'add|#rival2|ben');
     for (const room of ROOMS)
       this.members.set(room, new Set(['ann', 'ben', /acme/.test(room) ? 'gus' : 'rita']));
-    for (const guest of [gus, rita]) guest.must('who|on');
+  }
+
+  changeDevices(): void {
+    for (const name of GUESTS) Object.assign(this.chat, { [name]: this.chat.logIn(name).must('who|on') });
   }
 
   roomsOf(...names: readonly Name[]): readonly string[] {
@@ -306,7 +311,10 @@ describe('two rival guests with a careless member between them', () => {
     const reached = new Set<string>();
     const play = (seed: number): void => {
       const rivals = new Rivals(seed, reached);
-      for (let step = 0; step < STEPS; step += 1) rivals.step();
+      for (let step = 0; step < STEPS; step += 1) {
+        if (step % STEPS_PER_DEVICE === 0) rivals.changeDevices();
+        rivals.step();
+      }
     };
     await fc.assert(fc.property(fc.noShrink(fc.noBias(fc.nat())), play), {
       seed: SEED,
