@@ -265,6 +265,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return {
       versions: PEER_PROTOCOL,
       reads: this.#supportedVersions.reads,
+      behaviour: this.#supportedVersions.behaviour,
       from: id,
       to: peer,
       folderId,

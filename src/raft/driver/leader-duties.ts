@@ -16,8 +16,8 @@ import {
   type MembersPayload,
 } from './members-payload.ts';
 import { successorOf, withRetiredFolders } from './retired-folders.ts';
-import { outdatedLeaderReason, raiseRefusalReason } from './version-upgrade.ts';
-import { floorOf } from './versions.ts';
+import { doubtfulRaise, outdatedLeaderReason, raiseRefusalReason } from './version-upgrade.ts';
+import { floorOf, isAtLeast, newestVersionsOf } from './versions.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';
@@ -25,10 +25,8 @@ import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './l
 const matchIndexesOf = (followers: readonly PeerProgress[]): ReadonlyMap<NodeId, number> =>
   new Map(followers.map(({ id, matchIndex }) => [id, matchIndex]));
 
-function isBelowFloor<Result>({ applier: { versions }, program }: ReplicaParts<Result>): boolean {
-  const floor = floorOf(program);
-  return versions.writes < floor.writes || versions.behaviour < floor.behaviour;
-}
+const isBelowFloor = <Result>({ applier, program }: ReplicaParts<Result>): boolean =>
+  !isAtLeast(applier.versions, floorOf(program));
 
 /**
  * The leader's work outside the Raft algorithm (the *core*). It has four jobs:
@@ -84,7 +82,7 @@ export class LeaderDuties<Result> {
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
   /** The operator's `raise-version` request whose entry has not been applied yet. */
-  #pendingRaise: { readonly writes: number; readonly done: AdminDone } | null = null;
+  #pendingRaise: { readonly done: AdminDone; isAppended: boolean } | null = null;
   /** Whether this leader has accepted or appended the entry that raises the cluster to the floor. */
   #isRaisingToFloor = false;
   /** Ticks until a leader that cannot accept commands may try again to transfer leadership. */
@@ -138,7 +136,7 @@ export class LeaderDuties<Result> {
     // If this node was the leader, answer the operators' pending requests.
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
-    this.#failPendingRaise('the leader changed; check the status and try again', { inDoubt: true });
+    this.#pendingRaise?.done(doubtfulRaise('the leader changed'));
 
     // Nothing carries over from one leadership to the next.
     this.#policy = null;
@@ -148,6 +146,7 @@ export class LeaderDuties<Result> {
     this.#earlyRequests.clear();
     this.#readyNodes.clear();
     this.#ticksUnready = 0;
+    this.#pendingRaise = null;
     this.#isRaisingToFloor = false;
 
     if (this.#parts.core.role !== 'leader') return;
@@ -271,13 +270,19 @@ export class LeaderDuties<Result> {
     const refusal = this.#proposalRefusal as ProposalRefusal | null;
     if (refusal === null) {
       this.#intake?.appended();
+      if (this.#pendingRaise !== null) this.#pendingRaise.isAppended = true;
       return;
     }
 
     // Nothing was appended. Forget the payloads, and tell their senders, who will send them again.
     this.#intake?.rollBack();
     if (proposals.some(({ kind }) => kind === 'version')) this.#isRaisingToFloor = false;
-    this.#failPendingRaise(`the entry was not appended (${refusal}); try again`);
+    if (this.#pendingRaise?.isAppended === false) {
+      const { done } = this.#pendingRaise;
+      this.#pendingRaise = null;
+      this.#refuseRaise(`the entry was not appended (${refusal}); try again`, done);
+    }
+
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
       this.#replica.refuse(node, reason, this.#parts.applier.sessions.get(node).incarnation);
@@ -570,30 +575,35 @@ export class LeaderDuties<Result> {
   #raiseVersion(done: AdminDone): void {
     const { applier, core, program, peers, id } = this.#parts;
     const intake = this.#readyIntake();
-    const target = { writes: program.reads.highest, behaviour: program.behaviour };
-    const { writes, behaviour } = applier.versions;
+    const target = newestVersionsOf(program);
     const memberVersions = { self: id, membership: core.membership, greetings: peers.greetings };
 
     // This release has nothing newer to offer. That is a success, unless other members run a newer release.
-    if (writes >= target.writes && behaviour >= target.behaviour) {
-      const why = outdatedLeaderReason(target.writes, memberVersions);
+    if (isAtLeast(applier.versions, target)) {
+      const why = outdatedLeaderReason(target, memberVersions);
       if (why !== null) return done({ kind: 'refused', why });
-      return done({ kind: 'done', what: `the cluster writes version ${writes} already` });
+      return done({ kind: 'done', what: `the cluster writes version ${applier.versions.writes} already` });
     }
 
-    // Every member must be able to read the new version.
-    const why = raiseRefusalReason(target.writes, memberVersions);
-    if (why !== null) return done({ kind: 'refused', why });
-
-    if (intake === null || this.#pendingRaise !== null) {
-      return done({
-        kind: 'refused',
-        why: 'this node was just elected, or is already raising the version; try again',
-      });
-    }
+    // Every member must support the new version.
+    const why = raiseRefusalReason(target, memberVersions);
+    if (why !== null) return this.#refuseRaise(why, done);
+    if (this.#pendingRaise !== null) return done(doubtfulRaise('the version is being raised already'));
+    if (intake === null) return this.#refuseRaise('this node was just elected; try again', done);
 
     intake.acceptVersion(id, target);
-    this.#pendingRaise = { writes: target.writes, done };
+    this.#pendingRaise = { done, isAppended: false };
+  }
+
+  /**
+   * Refuses a `raise-version` request. An operator who is refused may reinstall the old release, so the
+   * answer is in doubt while another request's entry may still be committed. That may be an earlier leader's,
+   * until this one has applied an entry of its own term.
+   */
+  #refuseRaise(why: string, done: AdminDone): void {
+    const { applier, core } = this.#parts;
+    const isCertain = this.#pendingRaise === null && applier.lastApplied.term === core.term;
+    done(isCertain ? { kind: 'refused', why } : doubtfulRaise(why));
   }
 
   /**
@@ -614,18 +624,11 @@ export class LeaderDuties<Result> {
 
   /** Completes a `raise-version` request once its entry has been applied here. */
   #completePendingRaise(): void {
-    const { writes } = this.#parts.applier.versions;
-    if (this.#pendingRaise === null || writes < this.#pendingRaise.writes) return;
-    this.#pendingRaise.done({ kind: 'done', what: `the cluster writes version ${writes} from now on` });
-    this.#pendingRaise = null;
-  }
+    const { applier, program } = this.#parts;
+    if (this.#pendingRaise === null || !isAtLeast(applier.versions, newestVersionsOf(program))) return;
 
-  /**
-   * Refuses the pending `raise-version` request, if any. `inDoubt` says that its entry may still be
-   * committed.
-   */
-  #failPendingRaise(why: string, doubt: { readonly inDoubt?: true } = {}): void {
-    this.#pendingRaise?.done({ kind: 'refused', why, ...doubt });
+    const what = `the cluster writes version ${applier.versions.writes} from now on`;
+    this.#pendingRaise.done({ kind: 'done', what });
     this.#pendingRaise = null;
   }
 }

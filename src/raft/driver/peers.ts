@@ -25,6 +25,8 @@ export interface Greeting {
   readonly versions: VersionRange;
   /** The versions of log records and snapshots that the sender can read. */
   readonly reads: VersionRange;
+  /** The newest version of the rules that the sender supports. Undefined if not announced. */
+  readonly behaviour?: number | undefined;
   /** The sender. */
   readonly from: NodeId;
   /** The intended recipient. */

@@ -70,6 +70,16 @@ export function floorOf({ floor }: SupportedVersions): Versions {
   return floor === undefined ? FIRST_VERSIONS : { writes: floor, behaviour: floor };
 }
 
+/** The versions to which this release raises a cluster on request. */
+export function newestVersionsOf({ reads, behaviour }: SupportedVersions): Versions {
+  return { writes: reads.highest, behaviour };
+}
+
+/** Whether both the format and the rules have reached those of `target`. */
+export function isAtLeast(versions: Versions, target: Versions): boolean {
+  return versions.writes >= target.writes && versions.behaviour >= target.behaviour;
+}
+
 /** The default for a node that declares no versions of its own. The public API calls it `PROGRAM`. */
 export const DEFAULT_SUPPORTED_VERSIONS: SupportedVersions = {
   reads: { lowest: 1, highest: 1 },

@@ -246,6 +246,7 @@ function parseGreeting(fields: Fields): Greeting | null {
   return {
     versions,
     reads,
+    behaviour: isVersion(fields['behaviour']) ? fields['behaviour'] : undefined,
     from: nodeId(from),
     to: nodeId(to),
     folderId,

@@ -2,10 +2,10 @@
  * Disturbs each frame of the driver's short exchanges in turn, in several *scenes*, and checks only what the
  * callers were promised. A call finishes, takes effect at most once, and gets a true answer.
  *
- * The exchanges are commands, reads, changes of membership, and transfers of leadership and of snapshots.
- * `disturbed-steps.ts` loses, delays or repeats the frame, once and many times. At that step, the link may
- * also fail, or the leader may crash, freeze or hand over. CI omits similar combinations, and the deep run
- * tries all.
+ * The exchanges are commands, reads, changes of membership, upgrades, and transfers of leadership and of
+ * snapshots. `disturbed-steps.ts` loses, delays or repeats the frame, once and many times. At that step, the
+ * link may also fail, or the leader may crash, freeze or hand over. CI omits similar combinations, and the
+ * deep run tries all.
  */
 
 import assert from 'node:assert/strict';
@@ -13,8 +13,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { withSizes } from '../../../src/base/fixed-size.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import type { MembershipRequest } from '../../../src/raft/driver/membership-policy.ts';
+import type { AdminAnswer, MembershipRequest } from '../../../src/raft/driver/membership-policy.ts';
+import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from '../../../src/raft/driver/versions.ts';
 import { disturbEachStep, type Disturbance, type Steps } from '../../support/disturbed-steps.ts';
+import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { DisturbedCluster, SETTINGS } from './support/disturbed-cluster.ts';
 import { addressesOf } from './support/memory-cluster.ts';
@@ -23,6 +25,7 @@ interface Exchange {
   /** Kinds of frames that the exchange has without faults, and kinds of answers that some play must get. */
   readonly expected: readonly string[];
   readonly elections?: number;
+  readonly program?: SupportedVersions;
   readonly moreScenes?: Record<string, Scene>;
   readonly prepare?: (world: DisturbedCluster) => void;
   /** Makes the calls. It may return a check for the end, when the cluster is at rest. */
@@ -56,6 +59,9 @@ const LONG_TICKS = SETTINGS.silenceTicks + 15;
 const n4 = { ...addressesOf(nodeId('n4')), folderId: null };
 const startN4 = ({ cluster }: DisturbedCluster): void => void cluster.join(n4.id);
 
+const isRefusedForSure = (answer: AdminAnswer | undefined): boolean =>
+  answer !== undefined && answer.kind !== 'done' && !('inDoubt' in answer);
+
 /** A change of the membership, with the roles that it changes. Null stands for a removal. */
 function change(
   plan: (world: DisturbedCluster) => [MembershipRequest, Record<string, string | null>],
@@ -71,9 +77,7 @@ function change(
     world.isSettled = () => hasRoles(after) || (hasRoles(before) && answers[0]?.kind !== 'done');
     let answers = world.administer(world.first, request);
     return () => {
-      const [answer] = answers;
-      const isRefused = answer !== undefined && answer.kind !== 'done' && !('inDoubt' in answer);
-      if (hasRoles(after)) return assert(!isRefused, 'a refused change took effect');
+      if (hasRoles(after)) return assert(!isRefusedForSure(answers[0]), 'a refused change took effect');
 
       answers = world.administer(world.leader!, request);
       world.finish();
@@ -81,6 +85,45 @@ function change(
     };
   };
   return { expected: ['append-entries', 'append-entries-accepted', 'done', 'in doubt'], call, ...more };
+}
+
+/**
+ * Two operators ask for an upgrade to `program`, and a client writes. Leadership is transferred just before
+ * the upgrade's entry is appended, or just after it, or not at all.
+ */
+function upgrade(program: SupportedVersions, transfer: 'before' | 'after' | 'never'): Exchange {
+  const request = { kind: 'raise-version' } as const;
+  const call = (world: DisturbedCluster) => {
+    const { cluster, first, follower } = world;
+    const isRaisedAt = ({ node }: typeof first): boolean => {
+      const { writes, behaviour } = node.status().versions;
+      return writes === program.reads.highest && behaviour === program.behaviour;
+    };
+    const ask = (at: typeof first) =>
+      world.administer(at, request, ({ kind }) =>
+        assert(kind !== 'done' || isRaisedAt(at), 'an upgrade is done before it is committed'),
+      );
+
+    const answers = [ask(first)];
+    if (transfer === 'before') first.node.transfer(follower.id);
+    cluster.turn(first);
+    if (transfer === 'after') first.node.transfer(follower.id);
+    answers.push(ask(first));
+    world.write(first);
+
+    // An operator who is refused by a leader may reinstall the old release, whoever else has asked.
+    return () => {
+      const isRefused = answers.some(([answer]) => answer?.kind === 'refused' && isRefusedForSure(answer));
+      assert(!isRefused || !world.members.some(isRaisedAt), 'a refused upgrade took effect');
+
+      ask(world.leader!);
+      world.finish();
+      assert(world.members.every(isRaisedAt), 'the upgrade cannot be repeated');
+    };
+  };
+
+  const expected = transfer === 'before' ? ['refused', 'done'] : ['append-entries', 'done', 'in doubt'];
+  return { expected, elections: transfer === 'never' ? 0 : 1, program, call };
 }
 
 /**
@@ -176,13 +219,16 @@ const EXCHANGES: Record<string, Exchange> = {
       };
     },
   },
+  'an upgrade of only the rules': upgrade({ ...DEFAULT_SUPPORTED_VERSIONS, behaviour: 2 }, 'never'),
+  'an upgrade just before a transfer of leadership': upgrade(NEXT_PROGRAM, 'after'),
+  'an upgrade during a transfer of leadership': upgrade(NEXT_PROGRAM, 'before'),
   'a snapshot that the next leader has too': snapshot(0),
   'a snapshot after a long absence': snapshot(SETTINGS.silenceTicks + 2),
 };
 
 function play(exchange: Exchange, scene: Scene, steps: Steps): DisturbedCluster {
   const { lagTicks, outageTicks = 0, event } = scene;
-  const world = new DisturbedCluster();
+  const world = new DisturbedCluster(exchange.program);
   const { cluster, first, follower } = world;
   const expectedTerm = first.node.core!.term + (exchange.elections ?? 0);
   exchange.prepare?.(world);

@@ -6,7 +6,11 @@
 
 import { describe, expect, it } from 'vitest';
 import type { AdminAnswer } from '../../../src/raft/driver/membership-policy.ts';
-import { VersionError, type SupportedVersions } from '../../../src/raft/driver/versions.ts';
+import {
+  DEFAULT_SUPPORTED_VERSIONS,
+  VersionError,
+  type SupportedVersions,
+} from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import {
   startMemoryCluster,
@@ -120,6 +124,36 @@ describe('a rolling upgrade', () => {
       kind: 'refused',
       why: `${ids} run newer programs, which read version 2; the leader, ${leader.id}, reads only up to version 1: upgrade ${leader.id} first`,
     });
+  });
+
+  it('raises only the rules once every member supports them, whichever node leads', () => {
+    const cluster = startMemoryCluster(3);
+    const newRules = { ...DEFAULT_SUPPORTED_VERSIONS, behaviour: 2 };
+    for (const upgraded of cluster.nodes) {
+      restartWith(cluster, upgraded, newRules);
+      for (const leader of cluster.nodes) {
+        cluster.leader!.node.transfer(leader.id);
+        cluster.runTicks(300, () => cluster.leader === leader && cluster.isInSync);
+        expect(raiseVersion(cluster).kind).toBe(upgraded === cluster.at(2) ? 'done' : 'refused');
+      }
+    }
+
+    expect(submitEverywhere(cluster, 'new').toSorted((a, b) => a - b)).toEqual([10, 20, 30]);
+  });
+
+  it('is in doubt if a new leader refuses it while an inherited entry may still raise the version', () => {
+    const cluster = startMemoryCluster(3, { program: NEXT_PROGRAM });
+    const old = cluster.leader!;
+    old.node.administer({ kind: 'raise-version' }, () => undefined);
+    cluster.step();
+    cluster.kill(old);
+
+    // The next leader is asked before it has committed anything, and cannot reach the old one.
+    while (cluster.leader === undefined)
+      if (!cluster.step()) for (const { node } of cluster.running) node.tick();
+    expect(raiseVersion(cluster)).toMatchObject({ kind: 'refused', inDoubt: true });
+    cluster.runTicks(20);
+    expect(cluster.leader.node.status().versions.writes).toBe(2);
   });
 
   it('can be rolled back before the version is raised', () => {

@@ -22,7 +22,7 @@ const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.
 describe('encodeOpening and decodeOpening', () => {
   it.each([null, 'ff'.repeat(16)])('round-trips a greeting with the cluster ID %s', (clusterId) => {
     const optional = { listedAt: 7, process: 'aa'.repeat(16), client: 'a:1', http: '', timings: 'fast' };
-    const greeting = { ...greetingOf('n1', 'n2'), clusterId, ...optional };
+    const greeting = { ...greetingOf('n1', 'n2'), clusterId, behaviour: 3, ...optional };
     const opening = { kind: 'greeting', greeting } as const;
     expect(decodeOpening(encodeOpening(opening))).toEqual(opening);
   });

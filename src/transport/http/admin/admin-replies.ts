@@ -26,7 +26,7 @@ export type AdminReply =
   | { readonly code: 'not-leader'; readonly message: string; readonly leader: string; readonly http: string }
   /** 503: there is no leader, and nothing was changed. */
   | { readonly code: 'no-leader'; readonly message: string }
-  /** 504: timed out, but the change may still take effect. */
+  /** 504: not confirmed, but the change may still take effect. */
   | { readonly code: 'unknown'; readonly message: string }
   /** 403: the caller is not an operator, or is a web page. */
   | { readonly code: 'not-allowed'; readonly message: string }

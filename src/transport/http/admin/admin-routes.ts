@@ -124,10 +124,11 @@ class AdminRequests {
 
     this.#source.logRequest(request.operator, `${request.method} ${request.url}`);
     markSubmitted(request);
+    const adminRequest = buildRequest(body.data);
     const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (callback) =>
-      this.#source.administer(buildRequest(body.data), callback),
+      this.#source.administer(adminRequest, callback),
     );
-    return send(reply, answer === null ? OUTCOME_UNKNOWN : this.#replyTo(answer));
+    return send(reply, answer === null ? OUTCOME_UNKNOWN : this.#replyTo(answer, adminRequest));
   }
 
   /** Like `handle`, for a route with a node ID in its path. */
@@ -143,11 +144,14 @@ class AdminRequests {
     return Promise.resolve(send(reply, { code: 'bad-request', message }));
   }
 
-  #replyTo(answer: AdminAnswer): AdminReply {
+  #replyTo(answer: AdminAnswer, { kind }: AdminRequest): AdminReply {
     switch (answer.kind) {
       case 'done':
         return { code: 'done', message: answer.what };
       case 'refused':
+        // An upgrade cannot be undone, so it must not look refused while it may still take effect.
+        if (kind === 'raise-version' && answer.inDoubt === true)
+          return { code: 'unknown', message: answer.why };
         return { code: 'refused', message: answer.why, ...(answer.notYet === true ? { notYet: true } : {}) };
       case 'not-leader':
         return this.#redirectToLeader(answer.leader);

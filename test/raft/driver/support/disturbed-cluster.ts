@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../../../src/base/ordered-log.ts';
 import { decodeFrame, type Frame } from '../../../../src/raft/driver/frames.ts';
-import type { AdminAnswer, AdminRequest } from '../../../../src/raft/driver/membership-policy.ts';
+import type { AdminAnswer, AdminDone, AdminRequest } from '../../../../src/raft/driver/membership-policy.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from '../../../../src/raft/driver/versions.ts';
 import type { Steps } from '../../../support/disturbed-steps.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode } from './memory-cluster.ts';
+import { startMemoryCluster, TEST_SETTINGS, type MemoryCluster, type TestNode } from './memory-cluster.ts';
 
 /** A few commands make several batches, and a few kilobytes make several windows of chunks. */
 export const SETTINGS = {
@@ -45,11 +46,11 @@ function kindOf(frame: Frame): string {
 }
 
 export class DisturbedCluster {
-  readonly cluster = startMemoryCluster(3, { settings: SETTINGS });
+  readonly cluster: MemoryCluster;
   /** The roles at the start. */
-  readonly first = this.cluster.leader!;
-  readonly follower = this.cluster.nodes.find((node) => node !== this.first)!;
-  readonly third = this.cluster.nodes.findLast((node) => node !== this.first)!;
+  readonly first: TestNode;
+  readonly follower: TestNode;
+  readonly third: TestNode;
   /** A node that neither gets frames nor ticks, so that a leader does not notice its replacement. */
   frozen: TestNode | null = null;
   /** A link, such as `n1 to n2`, that loses all frames until that tick. */
@@ -65,6 +66,14 @@ export class DisturbedCluster {
   /** Each command's result, which is its position among the applied ones, or else what its caller knows. */
   readonly #commands = new Map<string, number | 'voided' | 'unknown'>();
 
+  /** `program` is the release that all nodes run. The cluster still starts at version 1. */
+  constructor(program = DEFAULT_SUPPORTED_VERSIONS) {
+    this.cluster = startMemoryCluster(3, { settings: SETTINGS, program });
+    this.first = this.cluster.leader!;
+    this.follower = this.cluster.nodes.find((node) => node !== this.first)!;
+    this.third = this.cluster.nodes.findLast((node) => node !== this.first)!;
+  }
+
   /** Passes all later frames through `steps`. */
   connect(steps: Steps): void {
     this.cluster.shouldDeliver = ({ from, to, bytes }) => {
@@ -75,7 +84,7 @@ export class DisturbedCluster {
 
       const receiver = this.cluster.get(to);
       const { node: process } = receiver;
-      steps.pass(`${link}: ${kindOf(decodeFrame(bytes))}`, () => {
+      steps.pass(`${link}: ${kindOf(decodeFrame(bytes, receiver.program?.batches))}`, () => {
         if (receiver.isUp && receiver.node === process) process.received(from, [bytes]);
       });
       return false;
@@ -155,7 +164,10 @@ export class DisturbedCluster {
     const isAnswered = (): boolean => {
       const answer = results.get(id) ?? (voidedIds.includes(id) ? 'voided' : 'unknown');
       if (answer === 'unknown' && !lostIds.includes(id)) return false;
-      this.#commands.set(text, answer);
+
+      // The rules of version 2 multiply the position by ten.
+      const isScaled = typeof answer === 'number' && answer > at.machine.bodies.length;
+      this.#commands.set(text, isScaled ? answer / 10 : answer);
       this.seen.add(typeof answer === 'number' ? 'applied' : answer);
       return true;
     };
@@ -187,12 +199,13 @@ export class DisturbedCluster {
     });
   }
 
-  /** Sends an operator's request. The returned list gets its one answer. */
-  administer(at: TestNode, request: AdminRequest): readonly AdminAnswer[] {
+  /** Sends an operator's request. The returned list gets its one answer, which `check` sees at once. */
+  administer(at: TestNode, request: AdminRequest, check?: AdminDone): readonly AdminAnswer[] {
     const answers: AdminAnswer[] = [];
     at.node.administer(request, (answer) => {
       assert.equal(answers.push(answer), 1, `${request.kind} is answered twice`);
       this.seen.add('inDoubt' in answer ? 'in doubt' : answer.kind);
+      check?.(answer);
     });
     this.#await(request.kind, at, () => answers.length > 0);
     return answers;

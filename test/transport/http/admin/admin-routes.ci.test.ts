@@ -78,6 +78,12 @@ describe('admin routes', () => {
     ]);
   });
 
+  it('answers 504 if an upgrade may still take effect', async () => {
+    const { app } = nodeThatAnswers({ kind: 'refused', why: 'the leader changed', inDoubt: true });
+    const reply = await app.inject({ method: 'POST', url: '/upgrade' });
+    expect([reply.statusCode, reply.json().code]).toEqual([504, 'unknown']);
+  });
+
   it('redirects from a follower to the leader with 307', async () => {
     const { app } = nodeThatAnswers({ kind: 'not-leader', leader: 'n2' as never });
     const reply = await app.inject({ method: 'DELETE', url: '/members/n3' });
