@@ -417,6 +417,7 @@ function browserUrlsOf(
 
 async function openPeerPort({
   links,
+  files,
   keys,
   ownConfig,
   listenHosts,
@@ -426,7 +427,11 @@ async function openPeerPort({
   resources.push(links);
   await links.open(await listenHosts(ownConfig.peer));
 
-  if (keys !== null) keys.onCredentialsChanged = () => links.credentialsChanged();
+  if (keys === null) return;
+  keys.onCredentialsChanged = () => {
+    links.credentialsChanged();
+    files.peers.credentialsChanged();
+  };
 }
 
 /** Starts the timers, Raft's ticks and the copying of files. All ports are open by now. */

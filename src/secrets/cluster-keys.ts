@@ -199,6 +199,27 @@ export const credentialsFor = (
 export const credentialName = (credential: Credentials): string =>
   credential.kind === 'plain' ? 'plain' : credential.key.identity;
 
+/** Whether credentials with this name are in the list. */
+export const includesName = (credentials: readonly Credentials[], name: string): boolean =>
+  credentials.some((credential) => credentialName(credential) === name);
+
+/**
+ * Yields each credential once, for the attempts to open one connection. The list may change during a
+ * handshake, so it is read again for each attempt. Plaintext comes last, because it has no handshake that
+ * could fail.
+ */
+export function* credentialsToTry(current: () => readonly Credentials[]): Generator<Credentials, undefined> {
+  const tried: Credentials[] = [];
+  for (;;) {
+    const untried = current().filter((credential) => !includesName(tried, credentialName(credential)));
+    const next = untried.find(({ kind }) => kind !== 'plain') ?? untried[0];
+    if (next === undefined) return;
+
+    tried.push(next);
+    yield next;
+  }
+}
+
 /** Returns the key with this identity among the credentials, or null. */
 export const findKey = (credentials: readonly Credentials[], identity: string): Buffer | null =>
   credentials

@@ -34,7 +34,13 @@ import type { DiskStall } from '../../disk/stall-watch.ts';
 import type { FileInventory, Inventory, InventoryCheck } from '../../uploads/file-inventory.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
-import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
+import {
+  connectPsk,
+  credentialName,
+  credentialsToTry,
+  includesName,
+  type Credentials,
+} from '../../secrets/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { SocketSlots } from '../socket-slots.ts';
 
@@ -287,7 +293,8 @@ const CONNECT_TIMEOUT_MS = 3_000;
  */
 export class HttpPeers implements FilePeers {
   readonly #options: HttpPeersOptions;
-  readonly #sockets = new Set<Socket>();
+  /** The open connections, with the names of their credentials. */
+  readonly #sockets = new Map<Socket, string>();
   #state: 'open' | 'closed' = 'open';
 
   constructor(options: HttpPeersOptions) {
@@ -297,7 +304,14 @@ export class HttpPeers implements FilePeers {
   /** Aborts all transfers, as a large file would keep the process running for minutes. */
   close(): void {
     this.#state = 'closed';
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.keys()) socket.destroy();
+  }
+
+  /** Call this when the credentials have changed. Transfers that use removed ones fail. */
+  credentialsChanged(): void {
+    const current = this.#options.credentials();
+    for (const [socket, name] of this.#sockets)
+      if (!includesName(current, name)) socket.destroy(new Error('the keys of the cluster have changed'));
   }
 
   /**
@@ -404,8 +418,8 @@ export class HttpPeers implements FilePeers {
    * an unencrypted connection.
    */
   async requestConfidential(to: NodeId, path: string, text: string): Promise<string> {
-    const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
-    if (credentials.length === 0) throw new Error('the cluster has no secret');
+    const credentials = () => this.#options.credentials().filter(({ kind }) => kind !== 'plain');
+    if (credentials().length === 0) throw new Error('the cluster has no secret');
 
     const request = await this.#beginRequest(to, 'PUT', path.slice(1), credentials);
     const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_TIMEOUT_MS);
@@ -424,7 +438,7 @@ export class HttpPeers implements FilePeers {
     node: NodeId,
     method: string,
     resource: string,
-    credentials = this.#options.credentials(),
+    credentials = this.#options.credentials,
   ): Promise<ClientRequest> {
     const socket = await this.#connect(node, credentials);
     const request = httpRequest({
@@ -443,16 +457,17 @@ export class HttpPeers implements FilePeers {
     return request.setTimeout(PEER_IDLE_TIMEOUT_MS, () => request.destroy(new Error('fell silent')));
   }
 
-  async #connect(node: NodeId, credentials: readonly Credentials[]): Promise<Socket> {
+  async #connect(node: NodeId, credentials: () => readonly Credentials[]): Promise<Socket> {
     const address = parseAddress(this.#options.addressOf(node) ?? '');
     if (address === undefined) throw new Error(`the address of ${node} is not known`);
-    if (this.#state === 'closed') throw new Error('this node stops');
 
     // A failed handshake spoils its connection, so each credential gets a new one.
     let lastError: unknown;
-    for (const credential of credentials) {
+    for (const credential of credentialsToTry(credentials)) {
+      if (this.#state === 'closed') throw new Error('this node stops');
+
       const tcp = connect({ ...address, noDelay: true });
-      this.#sockets.add(tcp);
+      this.#sockets.set(tcp, credentialName(credential));
       tcp.once('close', () => this.#sockets.delete(tcp));
 
       try {

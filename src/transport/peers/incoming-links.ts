@@ -31,7 +31,7 @@ import {
   checkGreeting,
   type HeartbeatOpening,
 } from './protocol.ts';
-import { PLAIN, acceptPsk, findKey, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
+import { PLAIN, acceptPsk, findKey, includesName, type Credentials } from '../../secrets/cluster-keys.ts';
 
 /**
  * The limit for connections that are not identified yet. Above it the oldest is closed, because a real node
@@ -83,6 +83,8 @@ export class IncomingLinks {
    */
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, AdmittedPeer>();
+  /** The connections that were passed to `serveHttp`, with the names of their credentials. */
+  readonly #httpSockets = new Map<Socket, string>();
   #members: ReadonlySet<NodeId> = new Set();
   #lastSequence = 0;
   #evictedCount = 0;
@@ -139,10 +141,11 @@ export class IncomingLinks {
       if (!peers.has(peer)) connection.close('is not a member of the cluster');
   }
 
-  /** Call this when the accepted credentials have changed. Peers that used removed ones are disconnected. */
+  /** Call this when the accepted credentials have changed. Connections that used removed ones are closed. */
   credentialsChanged(): void {
     for (const { connection, credentialName: credential } of this.#peers.values())
       if (!this.#isAccepted(credential)) connection.close(CREDENTIALS_REVOKED);
+    for (const [socket, credential] of this.#httpSockets) if (!this.#isAccepted(credential)) socket.destroy();
   }
 
   /** Stops listening and ends every connection. */
@@ -212,6 +215,12 @@ export class IncomingLinks {
         const main = this.#peers.get(from);
         return main?.credentialName === credential ? main.connection : undefined;
       },
+      admitHttp: () => {
+        if (!this.#isAccepted(credential)) return false;
+        this.#httpSockets.set(socket, credential);
+        socket.once('close', () => this.#httpSockets.delete(socket));
+        return true;
+      },
       ended: (peer, why) => {
         this.#ungreeted.delete(connection);
         if (why !== null) this.#options.observe({ kind: 'closed-incoming', peer, remote, why });
@@ -228,7 +237,7 @@ export class IncomingLinks {
   readonly #credentials = () => this.#options.credentials?.() ?? PLAIN;
 
   #isAccepted(credential: string): boolean {
-    return this.#credentials().some((accepted) => credentialName(accepted) === credential);
+    return includesName(this.#credentials(), credential);
   }
 
   /**
@@ -281,6 +290,8 @@ interface IncomingConnectionEvents {
    * Called for a heartbeat connection. Returns its peer's main connection, if both used the same credentials.
    */
   mainOf(opening: HeartbeatOpening): IncomingConnection | undefined;
+  /** Called for an HTTP connection. Returns false if its credentials were retired since its handshake. */
+  admitHttp(): boolean;
   /** Called exactly once. `why` is null if the other end closed the connection. */
   ended(peer: NodeId | null, why: string | null): void;
 }
@@ -417,6 +428,8 @@ class IncomingConnection {
 
   /** Passes an HTTP connection to `serve`, including the bytes already read. */
   #handOverToHttp(first: Uint8Array, serve: (socket: Socket) => void): void {
+    if (!this.#events.admitHttp()) return this.close(CREDENTIALS_REVOKED);
+
     const socket = this.#socket;
     this.#state = { kind: 'over' };
     clearTimeout(this.#timer);

@@ -10,7 +10,13 @@
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
 import { parseAddress } from '../../config/address.ts';
-import { PLAIN, connectPsk, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
+import {
+  PLAIN,
+  connectPsk,
+  credentialName,
+  credentialsToTry,
+  type Credentials,
+} from '../../secrets/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import {
@@ -77,7 +83,7 @@ export class OutgoingConnection {
   #socket: Socket;
   #credential: Credentials;
   /** The credentials to try next if the peer rejects the current ones. */
-  #otherCredentials: readonly Credentials[];
+  readonly #untried: Iterator<Credentials, undefined>;
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
   #state: 'opening' | 'open' | 'over' = 'opening';
   #greetedAtMs = 0;
@@ -96,9 +102,8 @@ export class OutgoingConnection {
     this.#options = options;
     this.#events = events;
     this.#target = target;
-    const [credential, ...others] = options.credentials?.() ?? PLAIN;
-    this.#credential = credential ?? { kind: 'plain' };
-    this.#otherCredentials = others;
+    this.#untried = credentialsToTry(() => options.credentials?.() ?? PLAIN);
+    this.#credential = this.#untried.next().value ?? { kind: 'plain' };
     this.#socket = this.#dial();
   }
 
@@ -224,7 +229,7 @@ export class OutgoingConnection {
   #handshakeFailed(error: Error | undefined): void {
     if (this.#state === 'over') return;
 
-    const [next, ...others] = this.#otherCredentials;
+    const next = this.#untried.next().value;
     if (next === undefined) {
       const { code = '' } = (error ?? {}) as NodeJS.ErrnoException;
       const why = `${SECRET_MISMATCH}: ${this.#options.secretAdvice ?? COMPARE_SECRETS}`;
@@ -233,7 +238,6 @@ export class OutgoingConnection {
     }
 
     this.#credential = next;
-    this.#otherCredentials = others;
     this.#socket.destroy();
     this.#socket = this.#dial();
   }

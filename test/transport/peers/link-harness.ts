@@ -76,6 +76,8 @@ export class Endpoint implements PeerNetworkListener {
   /** The address that it advertises in its greeting. */
   address: string | null = null;
   links: PeerLinks | null = null;
+  /** Called after every listener call and link event. */
+  onProgress = (): void => undefined;
   #waiters: (() => void)[] = [];
 
   /** The peers from which a partial frame has arrived. */
@@ -199,6 +201,7 @@ export class Endpoint implements PeerNetworkListener {
   }
 
   #wake(): void {
+    this.onProgress();
     for (const waiter of this.#waiters.splice(0)) waiter();
   }
 }

@@ -1,0 +1,289 @@
+/*
+ * Nodes connect exactly if they share a current credential, and nothing travels under a retired one. That
+ * holds for Raft's links and for the transfer of files.
+ *
+ * A *case* gives the dialler and the acceptor a list of one or two credentials each, and replaces one of the
+ * lists at one step of the handshake, or afterwards. All cases are tried, except those that only swap the
+ * secrets' names. The deep run adds a third secret, and lists that begin with plaintext. No timeout runs out.
+ */
+
+import assert from 'node:assert/strict';
+import type { Readable } from 'node:stream';
+import { describe, it } from 'vitest';
+import { formatAddress } from '../../../src/config/address.ts';
+import { credentialName, newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
+import { HttpPeers, PeerFilesServer } from '../../../src/transport/http/peer-files.ts';
+import type { FileStore } from '../../../src/uploads/file-store.ts';
+import type { FileSource, Upload } from '../../../src/uploads/upload.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
+import { within } from '../../support/until.ts';
+import { HandshakeRelay } from './handshake-relay.ts';
+import { Endpoint, NEVER_MS } from './link-harness.ts';
+
+/** Credentials in order, one letter each. `p` is plaintext, and the others are secrets. */
+type List = string;
+type Side = 'dialler' | 'acceptor';
+type Step = { readonly attempt: number; readonly flight: number } | 'afterwards';
+
+interface Case extends Readonly<Record<Side, List>> {
+  readonly side: Side;
+  readonly next: List;
+  readonly step: Step;
+}
+
+const secret = (): Credentials => ({ kind: 'proved', key: peerKey(newSecret()) });
+const CREDENTIALS: Record<string, Credentials> = {
+  a: secret(),
+  b: secret(),
+  c: secret(),
+  p: { kind: 'plain' },
+};
+const LETTERS = new Map(Object.entries(CREDENTIALS).map(([letter, one]) => [credentialName(one), letter]));
+
+const letters = IS_DEEP ? ['a', 'b', 'c', 'p'] : ['a', 'b', 'p'];
+const LISTS = letters
+  .flatMap((first) => letters.map((second) => (first === second ? first : first + second)))
+  .filter((list) => IS_DEEP || !/^p./.test(list));
+
+/** The letters in the order in which a dialler tries them. */
+const inOrder = (list: List): string[] => [...list.replace(/^p(.)/, '$1p')];
+const sharedBy = (dialler: List, acceptor: List): string | undefined =>
+  inOrder(dialler).find((letter) => acceptor.includes(letter));
+
+/** The steps that a handshake has without a change. With a shared secret, TLS adds flights. */
+function stepsOf(dialler: List, acceptor: List, tlsFlights: number, plainFlights: number): Step[] {
+  const shared = sharedBy(dialler, acceptor);
+  const tried = inOrder(dialler).filter((_, at, all) => shared === undefined || at <= all.indexOf(shared));
+  const flightsOf = (letter: string): number =>
+    letter !== shared ? 2 : letter === 'p' ? plainFlights : tlsFlights;
+
+  const steps = tried.flatMap((letter, attempt) =>
+    Array.from({ length: 1 + flightsOf(letter) }, (_, flight) => ({ attempt, flight })),
+  );
+  return [...steps, 'afterwards'];
+}
+
+function* casesWith(tlsFlights: number, plainFlights: number): Generator<Case> {
+  for (const dialler of LISTS)
+    for (const acceptor of LISTS)
+      for (const next of LISTS) {
+        // The secrets are alike, so they may as well first appear in the order a, b, c.
+        const secrets = [...new Set((dialler + acceptor + next).replaceAll('p', ''))].join('');
+        if (!'abc'.startsWith(secrets)) continue;
+
+        for (const step of stepsOf(dialler, acceptor, tlsFlights, plainFlights))
+          for (const side of ['dialler', 'acceptor'] as const) yield { dialler, acceptor, side, next, step };
+      }
+}
+
+const timeouts = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: NEVER_MS };
+/** More than any case needs, even if it waits through some rounds for the other cases. */
+const MAX_ATTEMPTS = 60;
+
+/** The acceptor, the relay to it, and the two lists of one case. */
+class Stage implements AsyncDisposable {
+  readonly acceptor = new Endpoint('n2');
+  readonly lists: Record<Side, List>;
+  /** Tells the dialler that its list has changed. */
+  tellDialler = (): void => undefined;
+  /** Called after the change. */
+  onChange = (): void => undefined;
+  /** How many attempts had begun before the change. Null until then. */
+  earlierAttempts: number | null = null;
+  readonly #case: Case;
+  #relay!: HandshakeRelay;
+  #onProgress = (): void => undefined;
+
+  constructor(one: Case) {
+    this.#case = one;
+    this.lists = { dialler: one.dialler, acceptor: one.acceptor };
+  }
+
+  credentialsOf(side: Side): () => Credentials[] {
+    return () => [...this.lists[side]].map((letter) => CREDENTIALS[letter]!);
+  }
+
+  /** Returns the address to dial. */
+  async open(files?: PeerFilesServer) {
+    const options = { credentials: this.credentialsOf('acceptor'), timeouts };
+    const at = await this.acceptor.open({}, { ...options, ...(files && { serveHttp: files.serve }) });
+    const { step } = this.#case;
+    this.#relay = new HandshakeRelay(at, {
+      atStep: (attempt, flight) => {
+        if (step !== 'afterwards' && step.attempt === attempt && step.flight === flight) this.change();
+        this.progress();
+      },
+      hasAccepted: () => this.acceptor.links?.meters.handshakes.open !== 0,
+      attemptEnded: this.progress,
+    });
+    return this.#relay.listen();
+  }
+
+  change(): void {
+    const { side, next } = this.#case;
+    this.lists[side] = next;
+    this.earlierAttempts = this.#relay.attempts.length;
+    if (side === 'dialler') this.tellDialler();
+    else this.acceptor.links!.credentialsChanged();
+    this.onChange();
+  }
+
+  get attempts() {
+    return this.#relay.attempts.map(({ credential, isOver }) => ({
+      letter: LETTERS.get(credential!),
+      isOver,
+    }));
+  }
+
+  /** The credential of the newest connection. */
+  get inUse(): string {
+    return this.attempts.at(-1)?.letter ?? 'none';
+  }
+
+  get isShared(): boolean {
+    return sharedBy(this.lists.dialler, this.lists.acceptor) !== undefined;
+  }
+
+  isCurrent(letter: string): boolean {
+    return this.lists.dialler.includes(letter) && this.lists.acceptor.includes(letter);
+  }
+
+  /** Whether the credential of an undisturbed handshake stays the first choice of both sides. */
+  get isHarmless(): boolean {
+    const before = sharedBy(this.#case.dialler, this.#case.acceptor);
+    return before !== undefined && before === sharedBy(this.lists.dialler, this.lists.acceptor);
+  }
+
+  readonly progress = (): void => this.#onProgress();
+
+  /** Resolves once the condition holds. Rejects if the dialler keeps trying, or offers what it has retired. */
+  async until(what: string, condition: () => boolean): Promise<void> {
+    for (;;) {
+      const later = this.attempts.slice(this.earlierAttempts ?? Infinity);
+      const isOffered = later.some(({ letter }) => letter && !this.lists.dialler.includes(letter));
+      assert(!isOffered, 'a retired credential is dialled');
+      if (condition()) return;
+
+      assert(this.attempts.length < MAX_ATTEMPTS, `the dialler keeps trying, without ${what}`);
+      await new Promise<void>((resolve) => (this.#onProgress = resolve));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#relay[Symbol.dispose]();
+    await this.acceptor.close();
+  }
+}
+
+async function playLink(one: Case): Promise<void> {
+  await using stage = new Stage(one);
+  const { acceptor } = stage;
+  const dialler = new Endpoint('n1');
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(() => dialler.close());
+
+  // From the change on, each connection gets a frame that names its credential.
+  const send = (): void => {
+    if (stage.earlierAttempts !== null) dialler.send('n2', stage.inUse);
+  };
+  stage.onChange = send;
+  stage.tellDialler = () => dialler.links!.credentialsChanged();
+  acceptor.onProgress = stage.progress;
+  dialler.onProgress = () => {
+    if (dialler.calls.at(-1)?.startsWith('connected')) send();
+    stage.progress();
+  };
+  await dialler.open({ n2: await stage.open() }, { credentials: stage.credentialsOf('dialler'), timeouts });
+
+  const last = (): string => dialler.calls.at(-1) ?? '';
+  if (one.step === 'afterwards') {
+    await stage.until('an outcome', () => dialler.calls.length > 0);
+    assert.match(last(), stage.isShared ? /^connected/ : /^refused by n2: .*cluster\.secret\.json/);
+    if (stage.isShared)
+      assert.equal(stage.inUse, sharedBy(one.dialler, one.acceptor), 'not the first choice');
+    stage.change();
+  } else await stage.until('reaching the step', () => stage.earlierAttempts !== null);
+
+  // A refusal is not reported twice, so it counts only once every current credential has failed again.
+  const hasFailed = (letter: string): boolean =>
+    stage.attempts.slice(stage.earlierAttempts! - 1).some((it) => it.letter === letter && it.isOver);
+  const isRefused = (): boolean =>
+    last().startsWith('refused by n2') && [...stage.lists.dialler].every(hasFailed);
+  await stage.until(
+    stage.isShared ? 'connecting' : 'reporting a refusal',
+    () => acceptor.texts.length > 0 || (!stage.isShared && isRefused()),
+  );
+
+  assert(
+    acceptor.texts.every((letter) => stage.isCurrent(letter)),
+    'a frame travels under a retired credential',
+  );
+  if (stage.isHarmless) assert.deepEqual(dialler.calls, ['connected n2 ab'], 'a good connection is broken');
+}
+
+async function playTransfer(one: Case): Promise<void> {
+  await using stage = new Stage(one);
+
+  // The file has two parts, and the second is written after the change.
+  const changed = Promise.withResolvers<void>();
+  stage.onChange = changed.resolve;
+  async function* source(): FileSource {
+    yield Buffer.from('1');
+    await changed.promise;
+    yield Buffer.from('2');
+    return {} as Upload;
+  }
+
+  const leaks: string[] = [];
+  const receiveCopy = async (_id: string, body: Readable): Promise<void> => {
+    const { inUse } = stage;
+    for await (const part of body) {
+      const isAllowed = String(part).includes('2')
+        ? stage.isCurrent(inUse)
+        : stage.lists.acceptor.includes(inUse);
+      if (!isAllowed) leaks.push(inUse);
+      if (stage.earlierAttempts === null) stage.change();
+    }
+  };
+  const server = new PeerFilesServer({ receiveCopy } as unknown as FileStore, () => 'cluster');
+  const address = formatAddress(await stage.open(server));
+  const credentials = stage.credentialsOf('dialler');
+  const peers = new HttpPeers({ addressOf: () => address, credentials, clusterId: () => 'cluster' });
+  stage.tellDialler = () => peers.credentialsChanged();
+  const isStored = async (): Promise<boolean> => {
+    const [{ status }] = await Promise.allSettled([peers.send(stage.acceptor.id, 'ab'.repeat(16), source())]);
+    await stage.until('closing', () => stage.attempts.every(({ isOver }) => isOver));
+    return status === 'fulfilled';
+  };
+
+  const isFirstStored = await isStored();
+  if (one.step === 'afterwards' && stage.earlierAttempts === null) stage.change();
+  assert(stage.earlierAttempts !== null, 'the handshake does not reach the step');
+  assert(isFirstStored || !stage.isHarmless, 'a good transfer is broken');
+  assert(!isFirstStored || stage.isShared, 'a file is stored without a shared credential');
+
+  assert.equal(await isStored(), stage.isShared, 'the next transfer has the wrong outcome');
+  assert.deepEqual(leaks, [], 'a file travels under a retired credential');
+}
+
+/** Plays some cases at a time, so that their pauses before a redial overlap. */
+async function playAll(
+  cases: Generator<Case>,
+  atOnce: number,
+  play: (one: Case) => Promise<void>,
+): Promise<void> {
+  const playRest = async (): Promise<void> => {
+    for (const one of cases)
+      await within('the case ends', play(one)).catch((cause: Error) => {
+        throw new Error(`${JSON.stringify(one)}: ${cause.message}`, { cause });
+      });
+  };
+  await Promise.all(Array.from({ length: atOnce }, playRest));
+}
+
+describe('two nodes with any credentials, of which one changes them at any step', () => {
+  it('are linked exactly if they share a current one, and otherwise report a refusal', () =>
+    playAll(casesWith(4, 2), 24, playLink));
+
+  it('transfer a file exactly if they share a current one', () => playAll(casesWith(3, 1), 2, playTransfer));
+});
