@@ -4,7 +4,7 @@
  *
  * A *case* gives the dialler and the acceptor a list of one or two credentials each, and replaces one of the
  * lists at one step of the handshake, or afterwards. All cases are tried, except those that only swap the
- * secrets' names. The deep run adds a third secret, and lists that begin with plaintext. No timeout runs out.
+ * secrets' names. The deep run adds a third secret, and lists that begin with plaintext.
  */
 
 import assert from 'node:assert/strict';
@@ -13,12 +13,13 @@ import { describe, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { credentialName, newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { HttpPeers, PeerFilesServer } from '../../../src/transport/http/peer-files.ts';
+import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';
 import type { FileSource, Upload } from '../../../src/uploads/upload.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { within } from '../../support/until.ts';
 import { HandshakeRelay } from './handshake-relay.ts';
-import { Endpoint, NEVER_MS } from './link-harness.ts';
+import { Endpoint, NEVER_MS, endpoint } from './link-harness.ts';
 
 /** Credentials in order, one letter each. `p` is plaintext, and the others are secrets. */
 type List = string;
@@ -31,13 +32,10 @@ interface Case extends Readonly<Record<Side, List>> {
   readonly step: Step;
 }
 
-const secret = (): Credentials => ({ kind: 'proved', key: peerKey(newSecret()) });
-const CREDENTIALS: Record<string, Credentials> = {
-  a: secret(),
-  b: secret(),
-  c: secret(),
-  p: { kind: 'plain' },
-};
+const SECRETS: Record<string, string> = { a: newSecret(), b: newSecret(), c: newSecret() };
+const CREDENTIALS: Record<string, Credentials> = { p: { kind: 'plain' } };
+for (const [letter, secret] of Object.entries(SECRETS))
+  CREDENTIALS[letter] = { kind: 'proved', key: peerKey(secret) };
 const LETTERS = new Map(Object.entries(CREDENTIALS).map(([letter, one]) => [credentialName(one), letter]));
 
 const letters = IS_DEEP ? ['a', 'b', 'c', 'p'] : ['a', 'b', 'p'];
@@ -286,4 +284,22 @@ describe('two nodes with any credentials, of which one changes them at any step'
     playAll(casesWith(4, 2), 24, playLink));
 
   it('transfer a file exactly if they share a current one', () => playAll(casesWith(3, 1), 2, playTransfer));
+});
+
+describe('tcpNetwork', () => {
+  const pairs = LISTS.flatMap((list) => letters.map((letter) => [list, letter] as const));
+
+  it.each(pairs)(
+    'with the list %s connects to a node with %s exactly if it has that',
+    async (list, letter) => {
+      const at = await endpoint('n2').open({}, { credentials: () => [CREDENTIALS[letter]!], timeouts });
+      const secrets = [...list].flatMap((one) => SECRETS[one] ?? []);
+      const options = { secrets, ...(list.includes('p') && { plain: 'taken' as const }) };
+
+      const n1 = new Endpoint('n1');
+      await using _network = await tcpNetwork({ n1: '127.0.0.1:0', n2: formatAddress(at) }, options)(n1);
+      await n1.until(() => n1.calls.length > 0);
+      assert.match(n1.calls[0]!, list.includes(letter) ? /^connected n2/ : /^refused by n2/);
+    },
+  );
 });

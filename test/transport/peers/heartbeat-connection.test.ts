@@ -73,7 +73,7 @@ async function rawPeer(stalledMs?: number) {
     );
     await within('n2 closes the heartbeat connection', ended);
   };
-  return { n2, greet, second };
+  return { n2, at, greet, second };
 }
 
 describe('the heartbeat connection', () => {
@@ -137,6 +137,24 @@ describe('the heartbeat connection', () => {
     await second(older, '!of an earlier process');
     await second(newer, '!of this process');
     expect(n2.texts).toEqual(['!of this process']);
+  });
+
+  it('delivers the frames behind its opening, and replaces the older one with its token', async () => {
+    const { n2, at, greet } = await rawPeer();
+    const opening = encodeOpening({ kind: 'heartbeats', from: nodeId('n1'), token: await greet() });
+    let older: RawClient | undefined;
+
+    for (const texts of [['!a'], ['!a', '!b'], ['!a', '!b', '!c']]) {
+      n2.forget();
+      const newer = new RawClient(at);
+      newer.socket.write(encodeFrames([opening, ...texts.map((text) => Buffer.from(text))]));
+      await within(
+        'n2 has replaced the older one',
+        Promise.all([n2.untilCall('received from n1'), older?.ended]),
+      );
+      expect([n2.texts, n2.links!.meters.admitted.open]).toEqual([texts, 2]);
+      older = newer;
+    }
   });
 
   it('is not opened to a peer that sends no token', async () => {

@@ -136,6 +136,11 @@ export class Endpoint implements PeerNetworkListener {
     );
   }
 
+  /** Forgets the calls, events and frames so far. */
+  forget(): void {
+    for (const list of [this.calls, this.events, this.batches]) list.length = 0;
+  }
+
   /** Everything received so far, in order. */
   get texts(): string[] {
     return this.batches.flat();

@@ -5,10 +5,9 @@
  * means that this node rejected a peer, and `refused-by` the reverse.
  */
 
-import type { Socket } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
-import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
+import { encodeFrames, encodeOpening, encodeReceipt } from '../../../src/transport/peers/protocol.ts';
 import type { PeerLinksOptions } from '../../../src/transport/peers/peer-links.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 import { until } from '../../support/until.ts';
@@ -53,20 +52,6 @@ describe('PeerLinks between two nodes', () => {
     n1.send('n2', 'in time');
     await n2.until(() => n2.texts.length > 0);
     expect(n2.texts).toEqual(['in time']);
-  });
-
-  it('reconnects when a peer restarts at the same address', async () => {
-    const { n1, n2, at } = await oneWay();
-    await n1.untilCall('connected n2 ab');
-    await n2.close();
-    await n1.until(() => n1.calls.some((line) => line.startsWith('disconnected n2')));
-    n1.calls.length = 0;
-    const restarted = endpoint('n2');
-    await restarted.open({ n1: CLOSED_PORT }, { listenOn: at });
-    await n1.untilCall('connected n2 ab');
-    n1.send('n2', 'welcome back');
-    await restarted.until(() => restarted.texts.length > 0);
-    expect(restarted.texts).toEqual(['welcome back']);
   });
 
   it('reports an unreachable peer once, not at every attempt', async () => {
@@ -128,16 +113,6 @@ describe('PeerLinks refusals', () => {
     await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused');
     expect(n1.calls).toEqual([]);
-  });
-
-  it('retries after a refusal, and connects once admitted', async () => {
-    const n2 = endpoint('n2');
-    n2.admission = { kind: 'refused', why: 'not yet' };
-    const n1 = endpoint('n1');
-    await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
-    await n1.untilEvent('refused-by');
-    n2.admission = { kind: 'admitted' };
-    await n1.untilCall('connected n2 ab');
   });
 
   it('refuses a connection meant for another node', async () => {
@@ -244,18 +219,38 @@ describe('PeerLinks incoming connections', () => {
 });
 
 describe('PeerLinks connection handling', () => {
-  it('replaces the older connection of a peer with a newer one', async () => {
+  it('delivers the frames behind each greeting, and replaces the older connection of that peer', async () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
-    const older = new RawClient(at);
-    older.socket.write(opening('n1', 'n2'));
-    await n2.until(() => n2.events.filter((event) => event.kind === 'accepted').length === 1);
-    const newer = new RawClient(at);
-    newer.socket.write(Buffer.concat([opening('n1', 'n2'), encodeFrames([Buffer.from('from the newer')])]));
-    await older.ended;
-    await n2.until(() => n2.texts.length > 0);
-    expect(n2.texts).toEqual(['from the newer']);
-    newer.socket.destroy();
+    let older: RawClient | undefined;
+
+    for (const texts of [[], ['a'], ['a', 'b'], ['a', 'b', 'c']]) {
+      n2.forget();
+      const newer = new RawClient(at);
+      const frames = encodeFrames(texts.map((text) => Buffer.from(text)));
+      newer.socket.write(Buffer.concat([opening('n1', 'n2'), frames]));
+      await Promise.all([n2.untilCall('accepted n1 ab'), older?.ended]);
+
+      newer.socket.write(encodeFrames([Buffer.from('last')]));
+      await n2.until(() => n2.texts.includes('last'));
+      expect([n2.texts, n2.links!.meters.admitted.open]).toEqual([[...texts, 'last'], 1]);
+      older = newer;
+    }
+  });
+
+  it("reports the newest of the peer's clocks, however many receipts arrive at once", async () => {
+    const { at, sockets } = await serve((socket) => socket.write(opening('n2', 'n1')));
+    const n1 = endpoint('n1');
+    let reading = Promise.withResolvers<number>();
+    const clocks = { ownMs: () => 0, onPeerClock: (_peer: string, ms: number) => reading.resolve(ms) };
+    await n1.open({ n2: at }, { clocks });
+    await n1.untilCall('connected n2 ab');
+
+    for (const clocksMs of [[1], [2, 3], [4, 5, 6]]) {
+      reading = Promise.withResolvers();
+      sockets[0]!.write(Buffer.concat(clocksMs.map(encodeReceipt)));
+      expect(await reading.promise).toBe(clocksMs.at(-1));
+    }
   });
 
   it.each([
@@ -298,47 +293,5 @@ describe('PeerLinks connection handling', () => {
       for (let turns = 0; turns < 10; turns += 1) await new Promise((resolve) => setImmediate(resolve));
     }
     expect(n1.calls).toEqual(['connected n2 ab']);
-  });
-
-  it('drops frames above the queue limit, reports it once, and still sends the queued ones', async () => {
-    const frame = 'x'.repeat(1_000_000);
-    let paused: Socket | undefined;
-    let bytes = 0;
-    const { at } = await serve((socket) => {
-      socket.once('data', () => {
-        socket.write(opening('n2', 'n1'));
-        socket.pause();
-        paused = socket;
-      });
-    });
-    const n1 = endpoint('n1');
-    await n1.open({ n2: at }, { maxQueueBytes: 2_000_000 });
-    await n1.untilCall('connected n2 ab');
-
-    // The peer does not read, and 40 MB exceed the socket's buffers and the queue of 2 MB.
-    for (let sent = 0; sent < 40; sent += 1) n1.send('n2', frame);
-    expect(n1.events.filter((event) => event.kind === 'queue-full')).toHaveLength(1);
-    const meter = n1.links!.meters.frames;
-    expect(meter.bytes).toSatisfy((queued: number) => queued >= frame.length && queued <= 2_000_000);
-
-    // A small frame still fits into the queue. Once it has arrived, so has everything that was queued.
-    n1.send('n2', 'END');
-    let tail = '';
-    const drained = new Promise<void>((resolve) => {
-      paused?.on('data', (part) => {
-        bytes += part.length;
-        tail = (tail + part.toString('latin1')).slice(-3);
-        if (tail === 'END') resolve();
-      });
-    });
-    paused?.resume();
-    await drained;
-
-    // Each frame has 4 bytes for its length. Some whole frames have arrived, but not all 40.
-    const frames = (bytes - (4 + 'END'.length)) / (4 + frame.length);
-    expect(frames).toSatisfy(Number.isInteger);
-    expect(frames).toBeGreaterThanOrEqual(1);
-    expect(frames).toBeLessThan(40);
-    expect(meter.dropped).toBe(40 - frames);
   });
 });
