@@ -286,6 +286,30 @@ describe('two nodes with any credentials, of which one changes them at any step'
   it('transfer a file exactly if they share a current one', () => playAll(casesWith(3, 1), 2, playTransfer));
 });
 
+describe.each(['listed', 'unlisted'])('the connections to and from a peer that is %s', (standing) => {
+  it.each([
+    ['b', 'outgoing'],
+    ['a', 'incoming'],
+  ])('use two secrets, and keeping only %s replaces just the %s one', async (kept, replaced) => {
+    const [n1, n2] = [endpoint('n1'), endpoint('n2')];
+    let list = [CREDENTIALS['a']!, CREDENTIALS['b']!];
+    const reversed = list.toReversed();
+    const at = await n2.open({}, { credentials: () => reversed, timeouts });
+    n2.address = formatAddress(at);
+    n2.setPeers({
+      n1: await n1.open(standing === 'listed' ? { n2: at } : {}, { credentials: () => list, timeouts }),
+    });
+    await Promise.all([n1.untilCall('connected n2 ab'), n2.untilCall('connected n1 ab')]);
+
+    n1.forget();
+    list = [CREDENTIALS[kept]!];
+    n1.links!.credentialsChanged();
+    const kinds = n1.events.map(({ kind }) => kind);
+    assert.deepEqual(kinds, [replaced === 'outgoing' ? 'disconnected' : 'closed-incoming']);
+    await n1.untilCall(replaced === 'outgoing' ? 'connected n2 ab' : 'accepted n2 ab');
+  });
+});
+
 describe('tcpNetwork', () => {
   const pairs = LISTS.flatMap((list) => letters.map((letter) => [list, letter] as const));
 
