@@ -10,7 +10,7 @@
  * time is up. A catch counts only if the same file or seed passes without the bug, because the failure could
  * otherwise have another cause.
  *
- * If a mutant survives, add the missing fault or check. The list has at most 200 bugs, because each is
+ * If a mutant survives, add the missing fault or check. The list has at most 220 bugs, because each is
  * maintained by hand. Most are bugs that Conclave or other systems shipped, or that the trace checker cannot
  * see (`test/simulation/trace/README.md`). Privacy, operator's commands, floods, queues, and the page have at
  * least five each.
@@ -39,9 +39,9 @@ function problemsOf(mutant: Mutant): readonly string[] {
 }
 
 describe('planted bugs', () => {
-  it('number at most 200 and have unique names', () => {
+  it('number at most 220 and have unique names', () => {
     const names = MUTANTS.map(({ name }) => name);
-    expect(MUTANTS.length).toBeLessThanOrEqual(200);
+    expect(MUTANTS.length).toBeLessThanOrEqual(220);
     expect(new Set(names).size).toBe(names.length);
   });
 

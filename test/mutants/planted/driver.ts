@@ -56,4 +56,22 @@ export const driverBugs: readonly Mutant[] = [
     replace: 'this.#policy?.committed();',
     heldBy: 'test/raft/driver/disturbed-exchanges.ci.test.ts',
   },
+  {
+    name: 'driver-refused-upgrade-takes-effect',
+    origin: shippedBy('Conclave', '1.2.0'),
+    breaks: 'An upgrade is refused although its entry is appended, if a later proposal is refused.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'this.#pendingRaise.isAppended = true;',
+    replace: 'this.#pendingRaise.isAppended = false;',
+    heldBy: 'test/raft/driver/disturbed-exchanges.ci.test.ts',
+  },
+  {
+    name: 'driver-new-rules-done-too-early',
+    origin: shippedBy('Conclave', '1.2.0'),
+    breaks: 'An upgrade of only the rules is reported as done before it is committed.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: '!isAtLeast(applier.versions, newestVersionsOf(program))',
+    replace: 'applier.versions.writes < program.reads.highest',
+    heldBy: 'test/raft/driver/disturbed-exchanges.ci.test.ts',
+  },
 ];

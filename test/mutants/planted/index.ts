@@ -6,6 +6,7 @@ import { driverBugs } from './driver.ts';
 import { durabilityBugs } from './durability.ts';
 import { electionBugs } from './election.ts';
 import { floodBugs } from './floods.ts';
+import { linkBugs } from './links.ts';
 import { logOnDiskBugs } from './log-on-disk.ts';
 import { membershipBugs } from './membership.ts';
 import { openPageBugs } from './open-page.ts';
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...sessionBugs,
   ...resourceLimitBugs,
   ...driverBugs,
+  ...linkBugs,
   ...chatBugs,
   ...pipeAndClientBugs,
   ...uploadBugs,
