@@ -105,7 +105,7 @@ async function serving(condition: Condition) {
     server.queryHandlers.set(`/query-${bytes}`, () => textWith(bytes));
     server.messageHandlers.set(`/message-${bytes}`, (body) => taken.set(`/message-${bytes}`, body));
   }
-  server.confidentialHandlers.set('/reverse', async (body) => [...body].toReversed().join(''));
+  server.confidentialHandlers.set('/echo', async (body) => body);
 
   const credentials = () => KEY;
   const address = formatAddress(await endpoint('n2').open({}, { credentials, serveHttp: server.serve }));
@@ -160,10 +160,7 @@ const OTHER_REQUESTS: Request[] = [
     return [
       [({ peers }) => peers.query(n2, `/query-${bytes}`), handled],
       [({ peers, taken }) => peers.sendMessage(n2, path, text).then(() => taken.get(path)), handled],
-      [
-        ({ peers }) => peers.requestConfidential(n2, '/reverse', text),
-        bytes > MIB ? FAILS : [...text].toReversed().join(''),
-      ],
+      [({ peers }) => peers.requestConfidential(n2, '/echo', text), bytes > MIB ? FAILS : text],
     ];
   }),
 ];

@@ -11,42 +11,29 @@ import assert from 'node:assert/strict';
 import type { Readable } from 'node:stream';
 import { describe, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
-import { credentialName, newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { HttpPeers, PeerFilesServer } from '../../../src/transport/http/peer-files.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';
 import type { FileSource, Upload } from '../../../src/uploads/upload.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { within } from '../../support/until.ts';
-import { HandshakeRelay } from './handshake-relay.ts';
-import { Endpoint, NEVER_MS, endpoint } from './link-harness.ts';
-
-/** Credentials in order, one letter each. `p` is plaintext, and the others are secrets. */
-type List = string;
-type Side = 'dialler' | 'acceptor';
-type Step = { readonly attempt: number; readonly flight: number } | 'afterwards';
-
-interface Case extends Readonly<Record<Side, List>> {
-  readonly side: Side;
-  readonly next: List;
-  readonly step: Step;
-}
-
-const SECRETS: Record<string, string> = { a: newSecret(), b: newSecret(), c: newSecret() };
-const CREDENTIALS: Record<string, Credentials> = { p: { kind: 'plain' } };
-for (const [letter, secret] of Object.entries(SECRETS))
-  CREDENTIALS[letter] = { kind: 'proved', key: peerKey(secret) };
-const LETTERS = new Map(Object.entries(CREDENTIALS).map(([letter, one]) => [credentialName(one), letter]));
+import {
+  CREDENTIALS,
+  SECRETS,
+  Stage,
+  inOrder,
+  sharedBy,
+  timeouts,
+  type Case,
+  type List,
+  type Step,
+} from './credential-stage.ts';
+import { Endpoint, endpoint } from './link-harness.ts';
 
 const letters = IS_DEEP ? ['a', 'b', 'c', 'p'] : ['a', 'b', 'p'];
 const LISTS = letters
   .flatMap((first) => letters.map((second) => (first === second ? first : first + second)))
   .filter((list) => IS_DEEP || !/^p./.test(list));
-
-/** The letters in the order in which a dialler tries them. */
-const inOrder = (list: List): string[] => [...list.replace(/^p(.)/, '$1p')];
-const sharedBy = (dialler: List, acceptor: List): string | undefined =>
-  inOrder(dialler).find((letter) => acceptor.includes(letter));
 
 /** The steps that a handshake has without a change. With a shared secret, TLS adds flights. */
 function stepsOf(dialler: List, acceptor: List, tlsFlights: number, plainFlights: number): Step[] {
@@ -72,105 +59,6 @@ function* casesWith(tlsFlights: number, plainFlights: number): Generator<Case> {
         for (const step of stepsOf(dialler, acceptor, tlsFlights, plainFlights))
           for (const side of ['dialler', 'acceptor'] as const) yield { dialler, acceptor, side, next, step };
       }
-}
-
-const timeouts = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: NEVER_MS };
-/** More than any case needs, even if it waits through some rounds for the other cases. */
-const MAX_ATTEMPTS = 60;
-
-/** The acceptor, the relay to it, and the two lists of one case. */
-class Stage implements AsyncDisposable {
-  readonly acceptor = new Endpoint('n2');
-  readonly lists: Record<Side, List>;
-  /** Tells the dialler that its list has changed. */
-  tellDialler = (): void => undefined;
-  /** Called after the change. */
-  onChange = (): void => undefined;
-  /** How many attempts had begun before the change. Null until then. */
-  earlierAttempts: number | null = null;
-  readonly #case: Case;
-  #relay!: HandshakeRelay;
-  #onProgress = (): void => undefined;
-
-  constructor(one: Case) {
-    this.#case = one;
-    this.lists = { dialler: one.dialler, acceptor: one.acceptor };
-  }
-
-  credentialsOf(side: Side): () => Credentials[] {
-    return () => [...this.lists[side]].map((letter) => CREDENTIALS[letter]!);
-  }
-
-  /** Returns the address to dial. */
-  async open(files?: PeerFilesServer) {
-    const options = { credentials: this.credentialsOf('acceptor'), timeouts };
-    const at = await this.acceptor.open({}, { ...options, ...(files && { serveHttp: files.serve }) });
-    const { step } = this.#case;
-    this.#relay = new HandshakeRelay(at, {
-      atStep: (attempt, flight) => {
-        if (step !== 'afterwards' && step.attempt === attempt && step.flight === flight) this.change();
-        this.progress();
-      },
-      hasAccepted: () => this.acceptor.links?.meters.handshakes.open !== 0,
-      attemptEnded: this.progress,
-    });
-    return this.#relay.listen();
-  }
-
-  change(): void {
-    const { side, next } = this.#case;
-    this.lists[side] = next;
-    this.earlierAttempts = this.#relay.attempts.length;
-    if (side === 'dialler') this.tellDialler();
-    else this.acceptor.links!.credentialsChanged();
-    this.onChange();
-  }
-
-  get attempts() {
-    return this.#relay.attempts.map(({ credential, isOver }) => ({
-      letter: LETTERS.get(credential!),
-      isOver,
-    }));
-  }
-
-  /** The credential of the newest connection. */
-  get inUse(): string {
-    return this.attempts.at(-1)?.letter ?? 'none';
-  }
-
-  get isShared(): boolean {
-    return sharedBy(this.lists.dialler, this.lists.acceptor) !== undefined;
-  }
-
-  isCurrent(letter: string): boolean {
-    return this.lists.dialler.includes(letter) && this.lists.acceptor.includes(letter);
-  }
-
-  /** Whether the credential of an undisturbed handshake stays the first choice of both sides. */
-  get isHarmless(): boolean {
-    const before = sharedBy(this.#case.dialler, this.#case.acceptor);
-    return before !== undefined && before === sharedBy(this.lists.dialler, this.lists.acceptor);
-  }
-
-  readonly progress = (): void => this.#onProgress();
-
-  /** Resolves once the condition holds. Rejects if the dialler keeps trying, or offers what it has retired. */
-  async until(what: string, condition: () => boolean): Promise<void> {
-    for (;;) {
-      const later = this.attempts.slice(this.earlierAttempts ?? Infinity);
-      const isOffered = later.some(({ letter }) => letter && !this.lists.dialler.includes(letter));
-      assert(!isOffered, 'a retired credential is dialled');
-      if (condition()) return;
-
-      assert(this.attempts.length < MAX_ATTEMPTS, `the dialler keeps trying, without ${what}`);
-      await new Promise<void>((resolve) => (this.#onProgress = resolve));
-    }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#relay[Symbol.dispose]();
-    await this.acceptor.close();
-  }
 }
 
 async function playLink(one: Case): Promise<void> {
@@ -206,7 +94,7 @@ async function playLink(one: Case): Promise<void> {
   const hasFailed = (letter: string): boolean =>
     stage.attempts.slice(stage.earlierAttempts! - 1).some((it) => it.letter === letter && it.isOver);
   const isRefused = (): boolean =>
-    last().startsWith('refused by n2') && [...stage.lists.dialler].every(hasFailed);
+    last().startsWith('refused by n2') && stage.lists.dialler.split('').every(hasFailed);
   await stage.until(
     stage.isShared ? 'connecting' : 'reporting a refusal',
     () => acceptor.texts.length > 0 || (!stage.isShared && isRefused()),
@@ -317,7 +205,7 @@ describe('tcpNetwork', () => {
     'with the list %s connects to a node with %s exactly if it has that',
     async (list, letter) => {
       const at = await endpoint('n2').open({}, { credentials: () => [CREDENTIALS[letter]!], timeouts });
-      const secrets = [...list].flatMap((one) => SECRETS[one] ?? []);
+      const secrets = list.split('').flatMap((one) => SECRETS[one] ?? []);
       const options = { secrets, ...(list.includes('p') && { plain: 'taken' as const }) };
 
       const n1 = new Endpoint('n1');

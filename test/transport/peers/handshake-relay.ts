@@ -2,7 +2,6 @@
 
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Address } from '../../../src/config/address.ts';
 
 /** One connection through the relay. */
@@ -14,8 +13,8 @@ export interface Attempt {
 
 interface RelayEvents {
   /**
-   * Called at the `flight` of the attempt with this index. Flight 0 is the TCP connection, before the acceptor
-   * knows of it. Each further one is what one side sends until the other answers, before it is delivered.
+   * Called at a `flight` of the attempt with this index. Flight 0 is the TCP connection, before the
+   * acceptor knows of it. Each further one is what a side sends until the other answers, before it arrives.
    */
   atStep(attempt: number, flight: number): void;
   /** Whether the acceptor holds a connection that has not identified itself. */
@@ -70,9 +69,10 @@ export class HandshakeRelay implements Disposable {
     };
 
     // A change at the first flight must find the acceptor waiting for it.
-    far.on('data', forwardTo(near)).once('connect', async () => {
-      while (!this.#events.hasAccepted() && !far.destroyed) await nextTurn();
-      near.on('data', forwardTo(far));
-    });
+    const forwardOnceAccepted = (): void => {
+      if (this.#events.hasAccepted() || far.destroyed) near.on('data', forwardTo(far));
+      else setImmediate(forwardOnceAccepted);
+    };
+    far.on('data', forwardTo(near)).once('connect', forwardOnceAccepted);
   }
 }

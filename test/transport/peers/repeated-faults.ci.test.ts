@@ -20,7 +20,7 @@ const [FIRST_BACKOFF_MS, MAX_BACKOFF_MS] = [100, 1_000];
 const LONG = 'x'.repeat(BACKLOG_BYTES);
 const secret = (): Credentials => ({ kind: 'proved', key: peerKey(newSecret()) });
 
-/** All nodes have the first of `shared`, which a rotation swaps. n1 first tries `unknown`, which no peer has. */
+/** All nodes have the first of `shared`, which a rotation swaps. n1 first tries the `unknown` ones. */
 async function linked(shared: Credentials[], unknown: Credentials[]) {
   const lists = { own: [...unknown, shared[0]!], peers: [shared[0]!] };
   const receiptAtMs = new Map<string, number>();
