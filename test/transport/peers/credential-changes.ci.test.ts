@@ -9,7 +9,7 @@
 
 import assert from 'node:assert/strict';
 import type { Readable } from 'node:stream';
-import { describe, it } from 'vitest';
+import { describe, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { HttpPeers, PeerFilesServer } from '../../../src/transport/http/peer-files.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
@@ -209,7 +209,8 @@ describe('tcpNetwork', () => {
       const options = { secrets, ...(list.includes('p') && { plain: 'taken' as const }) };
 
       const n1 = new Endpoint('n1');
-      await using _network = await tcpNetwork({ n1: '127.0.0.1:0', n2: formatAddress(at) }, options)(n1);
+      const network = await tcpNetwork({ n1: '127.0.0.1:0', n2: formatAddress(at) }, options)(n1);
+      onTestFinished(async () => await network[Symbol.asyncDispose]?.());
       await n1.until(() => n1.calls.length > 0);
       assert.match(n1.calls[0]!, list.includes(letter) ? /^connected n2/ : /^refused by n2/);
     },

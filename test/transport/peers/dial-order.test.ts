@@ -9,46 +9,53 @@
 import { describe, expect, it } from 'vitest';
 import { DialOrder } from '../../../src/transport/peers/outgoing-connection.ts';
 
-const targetAt = (address: string, nth = 0) => ({ address, nth });
+const targetAt = (address: string) => ({ address, nth: 0 });
 
 /**
  * Fails every remaining attempt of the round, and returns the attempts as `address/nth`. Each host name
  * resolves to `ipsPerName` IP addresses.
  */
-function failRestOfRound(dialOrder: DialOrder, ipsPerName = 1): string[] {
+function failRestOfRound(dialOrder: DialOrder, ipsPerName: number): string[] {
   const attempts: string[] = [];
   do {
     const target = dialOrder.next();
     attempts.push(`${target.address}/${target.nth}`);
     dialOrder.failedAt(target, ipsPerName);
-  } while (!dialOrder.isRoundOver);
+  } while (!dialOrder.isRoundOver && attempts.length < 100);
   return attempts;
 }
 
+/** What a link may learn about its peer. */
+const NEWS = ['advertises said:1', 'advertises said:2', 'answers log:1', 'answers said:1'];
+
 describe('DialOrder', () => {
-  it('tries every address once in each round, in the given order', () => {
-    const dialOrder = new DialOrder(['file:1', 'log:1']);
-    expect(failRestOfRound(dialOrder)).toEqual(['file:1/0', 'log:1/0']);
-    expect(failRestOfRound(dialOrder)).toEqual(['file:1/0', 'log:1/0']);
-  });
+  it.each([1, 2, 3])(
+    'tries the last answer, the last advertisement and the rest, with %i IP addresses each',
+    (ips) => {
+      const attemptsAt = (addresses: string[]): string[] =>
+        addresses.flatMap((address) => Array.from({ length: ips }, (_, nth) => `${address}/${nth}`));
 
-  it('tries every IP address of a host name', () => {
-    expect(failRestOfRound(new DialOrder(['a:1', 'b:1']), 2)).toEqual(['a:1/0', 'a:1/1', 'b:1/0', 'b:1/1']);
-  });
+      for (const history of NEWS.flatMap((a) => NEWS.flatMap((b) => NEWS.map((c) => [a, b, c])))) {
+        const dialOrder = new DialOrder(['file:1', 'log:1']);
+        const last = new Map<string, string>();
 
-  it('tries a newly advertised address at once, and first in later rounds', () => {
-    const dialOrder = new DialOrder(['file:1', 'log:1']);
-    dialOrder.next();
-    dialOrder.setAdvertised('said:1');
-    expect(failRestOfRound(dialOrder)).toEqual(['said:1/0']);
-    expect(failRestOfRound(dialOrder)).toEqual(['said:1/0', 'file:1/0', 'log:1/0']);
-  });
+        for (const news of history) {
+          const [kind, address] = news.split(' ') as [string, string];
+          const isNew = last.get(kind) !== address;
+          last.set(kind, address);
 
-  it('starts with the address that answered last', () => {
-    const dialOrder = new DialOrder(['file:1', 'log:1']);
-    dialOrder.setAdvertised('said:1');
-    dialOrder.answeredAt(targetAt('log:1'));
-    dialOrder.restartRound();
-    expect(failRestOfRound(dialOrder)).toEqual(['log:1/0', 'said:1/0', 'file:1/0']);
-  });
+          // The news interrupts a round. A new advertisement is tried at once.
+          dialOrder.next();
+          if (kind === 'answers') dialOrder.answeredAt(targetAt(address));
+          else dialOrder.setAdvertised(address);
+          if (kind === 'advertises' && isNew)
+            expect(failRestOfRound(dialOrder, ips)).toEqual(attemptsAt([address]));
+          else dialOrder.restartRound();
+
+          const order = [last.get('answers') ?? [], last.get('advertises') ?? [], 'file:1', 'log:1'].flat();
+          expect(failRestOfRound(dialOrder, ips)).toEqual(attemptsAt([...new Set(order)]));
+        }
+      }
+    },
+  );
 });
