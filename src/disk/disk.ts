@@ -3,6 +3,7 @@
  * that all users of a data folder share. `NodeDisk` implements it with real files.
  */
 
+import { fixedSize } from '../base/fixed-size.ts';
 import { MIB } from '../base/units.ts';
 
 /**
@@ -183,4 +184,4 @@ export function systemCode(error: unknown): string {
  * A large file is synced each time this many bytes have been written to it. A single sync at the end would be
  * slow, and would delay the log's syncs.
  */
-export const SYNC_EVERY_BYTES = 4 * MIB;
+export const syncEveryBytes = fixedSize({ usual: 4 * MIB, small: 2_048 });

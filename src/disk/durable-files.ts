@@ -18,6 +18,7 @@ import {
   openSync,
   readdirSync,
   renameSync,
+  rmdirSync,
   rmSync,
   statSync,
   writeSync,
@@ -120,8 +121,7 @@ export function makeFolder(path: string, mode = 0o777): void {
 function makeOneFolder(folder: string, mode: number): void {
   try {
     mkdirSync(folder, { mode });
-    adoptPath(folder);
-    syncFolder(dirname(folder));
+    finishFolder(folder);
   } catch (cause) {
     // Another process created it first.
     if (systemCode(cause) === 'EEXIST' && isFolder(folder)) return;
@@ -130,6 +130,17 @@ function makeOneFolder(folder: string, mode: number): void {
     const advice = isFull ? 'The disk is full. Free up space' : 'Choose another location for the data';
     const reason = `cannot create the folder ${folder} (${systemCode(cause)}). ${advice}`;
     throw new DiskError(diskErrorCode(cause), folder, reason, { cause });
+  }
+}
+
+/** Gives a new folder its owner and a durable name. A failure removes it, or a retry would skip both. */
+function finishFolder(folder: string): void {
+  try {
+    adoptPath(folder);
+    syncFolder(dirname(folder));
+  } catch (error) {
+    rmdirSync(folder);
+    throw error;
   }
 }
 

@@ -43,6 +43,8 @@ export class GuardedDisk implements Disk {
   readonly #lock: FolderLock;
   readonly #held = new HeldFiles();
   #state: FolderState | 'unguarded' = 'unguarded';
+  /** Whether files have been restored whose names are not durable yet. */
+  #isRestoring = false;
 
   constructor(disk: NodeDisk, lock: FolderLock) {
     this.#disk = disk;
@@ -71,7 +73,7 @@ export class GuardedDisk implements Disk {
     if (fs.existsSync(this.pathOf(JOINED_FILE))) this.#hold(JOINED_FILE);
 
     const missing = this.#held.missing();
-    if (missing.length === 0) {
+    if (missing.length === 0 && !this.#isRestoring) {
       this.#renewLock();
       this.#state = INTACT;
       return INTACT;
@@ -265,9 +267,11 @@ export class GuardedDisk implements Disk {
       this.#lock.renew();
       for (const path of inOrder) {
         this.#held.restore(path);
+        this.#isRestoring = true;
         this.#disk.reopen(basename(path));
       }
       syncFolder(this.#folder);
+      this.#isRestoring = false;
       return null;
     } catch (error) {
       const reason = (error as Error).message;

@@ -5,8 +5,8 @@ import { diskSpace } from './disk-space.ts';
 import { allocateUncounted } from '../base/memory.ts';
 import {
   DiskError,
-  SYNC_EVERY_BYTES,
   diskErrorCode,
+  syncEveryBytes,
   type Disk,
   type DiskDone,
   type DiskReadDone,
@@ -169,10 +169,7 @@ export class NodeDisk implements Disk {
     this.#runAsync('rename', path, done, (finish) => {
       this.#handles.forget(path);
       this.#handles.forget(this.pathOf(to));
-      fs.rename(path, this.pathOf(to), (error) => {
-        if (error === null) syncFolderAsync(this.#folder, finish);
-        else finish(error);
-      });
+      renameDurably(path, this.pathOf(to), finish);
     });
   }
 
@@ -359,10 +356,7 @@ function fillWithZeros(tempPath: string, path: string, bytes: number, done: Rese
     };
 
     const publish = (): void => {
-      fs.rename(tempPath, path, (error) => {
-        if (error !== null) return abort(error);
-        syncFolderAsync(dirname(path), (error) => (error === null ? done(null, file) : abort(error)));
-      });
+      renameDurably(tempPath, path, (error) => (error === null ? done(null, file) : abort(error)));
     };
 
     const fill = (from: number): void => {
@@ -373,8 +367,8 @@ function fillWithZeros(tempPath: string, path: string, bytes: number, done: Rese
       fs.write(file, ZEROS, 0, Math.min(ZEROS.byteLength, bytes - from), from, (error, written) => {
         if (error !== null) return abort(error);
         const to = from + written;
-        // Sync whenever the write has crossed a multiple of `SYNC_EVERY_BYTES`.
-        const isSyncDue = Math.floor(to / SYNC_EVERY_BYTES) > Math.floor(from / SYNC_EVERY_BYTES);
+        // Sync whenever the write has crossed a multiple of `syncEveryBytes`.
+        const isSyncDue = Math.floor(to / syncEveryBytes()) > Math.floor(from / syncEveryBytes());
         if (isSyncDue) fs.fdatasync(file, (error) => (error === null ? fill(to) : abort(error)));
         else fill(to);
       });
@@ -389,11 +383,19 @@ function fillWithZeros(tempPath: string, path: string, bytes: number, done: Rese
   });
 }
 
-/** Makes the names in a folder durable, in the background. */
-function syncFolderAsync(folder: string, done: (error: Error | null) => void): void {
-  fs.open(folder, 'r', (error, file) => {
+/**
+ * Renames a file and syncs its folder, in the background. After a shortage, callers go on using the file that
+ * had the name. So the folder is opened first, and a failed sync is never reported as a shortage.
+ */
+function renameDurably(from: string, to: string, done: (error: Error | null) => void): void {
+  fs.open(dirname(to), 'r', (error, folder) => {
     if (error !== null) return done(error);
-    fs.fsync(file, (error) => fs.close(file, () => done(error)));
+
+    const finish = (error: Error | null): void => fs.close(folder, () => done(error));
+    fs.rename(from, to, (error) => {
+      if (error !== null) return finish(error);
+      fs.fsync(folder, (error) => finish(error === null ? null : syncError(dirname(to), error)));
+    });
   });
 }
 

@@ -3,7 +3,7 @@ import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { QueueMeter } from '../base/meters.ts';
 import { isInFuture, type FileClock } from './file-clock.ts';
-import { writeAtomically, type FileFolder } from './file-folder.ts';
+import { syncFolder, writeAtomically, type FileFolder } from './file-folder.ts';
 import { KEEP_UNREFERENCED_MS } from './file-keeper.ts';
 import { isFileId, rethrowAsFolderError } from './upload.ts';
 
@@ -99,6 +99,8 @@ export class DeletedFiles {
         await this.#folder.make();
         if (isCompacting) await writeAtomically(this.#path, text);
         else await appendFile(this.#path, text, { mode: 0o600, flush: true });
+        // After a failed rewrite, even an append may have created the file.
+        await syncFolder(this.#folder.path);
       })
       .catch(rethrowAsFolderError);
   }

@@ -19,6 +19,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
+import { fixedSize } from '../base/fixed-size.ts';
 import { MIB } from '../base/units.ts';
 import { diskSpace } from '../disk/disk-space.ts';
 import { isNotFound } from '../disk/disk.ts';
@@ -70,6 +71,8 @@ export class FileFolder {
   readonly #diskStall: DiskStall | undefined;
   /** Bytes written since the last check of free space. */
   #bytesSinceCheck = 0;
+  /** Whether the folder's name is known to be durable. A failed or killed attempt may have created it. */
+  #isNameDurable = false;
 
   constructor(path: string, reserveBytes = LOG_RESERVE_BYTES, diskStall?: DiskStall) {
     this.path = path;
@@ -232,13 +235,17 @@ export class FileFolder {
   async make(): Promise<void> {
     try {
       await mkdir(this.path, { mode: 0o700 });
-      await syncFolder(dirname(this.path));
+      this.#isNameDurable = false;
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
       if (code === 'ENOENT')
         throw new FileFolderError('gone', 'the data folder of this node is gone', { cause });
       if (code !== 'EEXIST') rethrowAsFolderError(cause);
     }
+
+    if (this.#isNameDurable) return;
+    await syncFolder(dirname(this.path)).catch(rethrowAsFolderError);
+    this.#isNameDurable = true;
   }
 
   async #fileNames(onError: OnReadError): Promise<readonly string[]> {
@@ -256,7 +263,7 @@ const PART_SUFFIX = '.part';
 /** The suffix of a file's metadata. */
 const METADATA_SUFFIX = '.json';
 /** Syncing larger amounts at once would delay the log's own syncs. */
-const SYNC_EVERY_BYTES = MIB;
+const syncEveryBytes = fixedSize({ usual: MIB, small: 2_048 });
 
 /** A file that is being written. Its bytes can be read at `path` meanwhile. */
 export class IncomingFile {
@@ -306,7 +313,7 @@ export class IncomingFile {
       })
       .catch(rethrowAsFolderError);
 
-    if (this.#bytes - this.#syncedBytes < SYNC_EVERY_BYTES) return;
+    if (this.#bytes - this.#syncedBytes < syncEveryBytes()) return;
     this.#syncedBytes = this.#bytes;
     await writeQueue.run(() => this.#handle.datasync()).catch(rethrowAsFolderError);
   }
@@ -386,7 +393,7 @@ export async function writeAtomically(path: string, text: string): Promise<void>
 const temporaryPath = (path: string): string => `${path}.${randomBytes(4).toString('hex')}${PART_SUFFIX}`;
 
 /** Syncs a folder, so that its directory entries are durable. */
-async function syncFolder(path: string): Promise<void> {
+export async function syncFolder(path: string): Promise<void> {
   const handle = await open(path, 'r');
   try {
     await handle.sync();

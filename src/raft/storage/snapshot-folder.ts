@@ -1,7 +1,7 @@
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import {
-  SYNC_EVERY_BYTES,
   shortageOf,
+  syncEveryBytes,
   type Disk,
   type DiskDone,
   type DiskError,
@@ -484,7 +484,7 @@ class PartFile {
           this.#state = 'open';
           done(null);
         };
-        if (this.#unsyncedBytes < SYNC_EVERY_BYTES) finish();
+        if (this.#unsyncedBytes < syncEveryBytes()) finish();
         else this.#sync(done, finish);
       }),
     );
