@@ -212,7 +212,8 @@ export class GuardedDisk implements Disk {
 
     this.#held.drop(this.pathOf(name));
     createFile((error) => {
-      if (error === null) this.#hold(name);
+      // After a failure, the old file is still there, if there was one.
+      this.#hold(name);
       done(error);
     });
   }

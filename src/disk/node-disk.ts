@@ -98,6 +98,7 @@ export class NodeDisk implements Disk {
 
   replaceFile(name: string, bytes: Uint8Array): void {
     const path = this.pathOf(name);
+    this.#handles.forget(path);
     this.#runSync('write', path, () => replaceFile(path, bytes));
   }
 

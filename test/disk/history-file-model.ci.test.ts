@@ -115,8 +115,9 @@ class Run {
     while (this.#diskCalls.length > 0) this.completeOne(luck);
   }
 
-  fillDisk(): void {
+  fillDisk(luck: number): void {
     this.#raw.isFull = true;
+    this.#raw.copiesOnWrite = luck % 2 === 0;
   }
 
   freeDisk(): void {

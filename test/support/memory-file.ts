@@ -8,6 +8,8 @@ export class MemoryFile implements RawFile {
   bytes = Buffer.alloc(0);
   /** While it is full, a write that extends the file stores half of its bytes and fails. */
   isFull = false;
+  /** Whether a write over existing bytes needs space too. */
+  copiesOnWrite = false;
   /** Called before each read. Returns the fault to inject, or null. */
   misread: () => Misread | null = () => null;
   readonly #queued: (() => void)[] = [];
@@ -36,7 +38,7 @@ export class MemoryFile implements RawFile {
   }
 
   writeSync(bytes: Uint8Array, position: number): void {
-    const fails = this.isFull && position + bytes.length > this.#size;
+    const fails = this.isFull && (this.copiesOnWrite || position + bytes.length > this.#size);
     const written = fails ? bytes.subarray(0, bytes.length >> 1) : bytes;
     this.#size = Math.max(this.#size, position + written.length);
     if (this.#size > this.bytes.length) this.bytes = Buffer.concat([this.bytes], 2 * this.#size);

@@ -203,7 +203,10 @@ function readPieceHeader(bytes: Uint8Array): NextPiece {
  * The size of one disk read, large enough to make its latency negligible. It fits 32 pieces of the usual size
  * (half the maximum) with their headers.
  */
-const BLOCK_BYTES = 16 * MAX_PIECE_BYTES + 32 * PIECE_HEADER_BYTES;
+const pieceBlockBytes = fixedSize({
+  usual: 16 * MAX_PIECE_BYTES + 32 * PIECE_HEADER_BYTES,
+  small: MAX_PIECE_BYTES + PIECE_HEADER_BYTES,
+});
 
 /** Reads and verifies the pieces of a snapshot file, one block at a time. */
 export class PieceReader implements SnapshotReader {
@@ -227,7 +230,7 @@ export class PieceReader implements SnapshotReader {
     this.#disk = disk;
     this.#name = name;
     this.#fileBytes = fileBytes;
-    const blockBytes = Math.min(BLOCK_BYTES, fileBytes);
+    const blockBytes = Math.min(pieceBlockBytes(), fileBytes);
     this.#readBuffer = new Uint8Array(blockBytes);
     this.#callerBuffer = new Uint8Array(blockBytes);
     this.#onClose = onClose;

@@ -17,7 +17,10 @@ export interface Operation {
   always?(files: Files): void;
   /** Checks a failure of this call, before the operation is run again. */
   failed?(error: unknown, call: string): unknown;
-  close?(): unknown;
+  /** Whether `run` handles failures itself. Otherwise it must not succeed after a failed sync or write. */
+  readonly retries?: boolean;
+  /** Gets the call that has failed, or an empty string. */
+  close?(call: string): unknown;
 }
 
 /** Creates the state before the operation, in an empty folder. */
@@ -60,10 +63,12 @@ async function play(
   const moments: Files[] = [];
   system.beforeCall = () => moments.push(...system.afterPowerCut());
   system.failCall(call, code);
+  let isReported = operation.retries ?? false;
   try {
     await operation.run();
   } catch (error) {
     if (call === -1) throw error;
+    isReported = true;
     await operation.failed?.(error, system.calls[call]!);
     await operation.run();
   }
@@ -71,7 +76,10 @@ async function play(
   const calls = [...system.calls];
   const atSuccess = system.afterPowerCut();
   system.failCall(-1, '');
-  await operation.close?.();
+  system.beforeCall = () => undefined;
+  await operation.close?.(calls[call] ?? '');
+  if (/^(sync|write|rename)/.test(calls[call] ?? ''))
+    expect(isReported, 'the failure is reported').toBe(true);
 
   for (const files of atSuccess) {
     const found = Object.keys(operation.stored).map((name) => [name, files[name]]);

@@ -4,21 +4,22 @@
  */
 
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, readdirSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { shortageOf, type DiskDone, type DiskError } from '../../../src/disk/disk.ts';
 import { makeFolder, publishFile, replaceFile, writeWhole } from '../../../src/disk/durable-files.ts';
 import { GuardedDisk } from '../../../src/disk/guarded-disk.ts';
 import { NodeDisk } from '../../../src/disk/node-disk.ts';
+import { UnnamedFile } from '../../../src/disk/unnamed-file.ts';
 import { DeletedFiles } from '../../../src/uploads/deleted-files.ts';
 import { FileFolder, writeAtomically } from '../../../src/uploads/file-folder.ts';
-import { inspectBytes } from '../../../src/uploads/file-look.ts';
 import { FileStore } from '../../../src/uploads/file-store.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { TestFileClock } from '../../uploads/test-file-clock.ts';
 import { failEachSystemCall, textOf, type Operation } from './each-system-call.ts';
-import type { Files } from './system-calls.ts';
+import { MAX_TRANSFER_BYTES, SystemCalls, type Files } from './system-calls.ts';
 
 // `withSizes` does not last beyond an `await`.
 vi.mock('../../../src/base/fixed-size.ts', () => ({
@@ -37,7 +38,7 @@ const bytesOf = (text: string): Uint8Array => Buffer.from(text);
 const zeros = (bytes: number): string => '\0'.repeat(bytes);
 const oldOrNew = (files: Files): void => expect([OLD, NEW]).toContain(files['file']);
 
-const finished = (start: (done: DiskDone) => void): Promise<void> =>
+const finished = (start: (done: (error: Error | null) => void) => void): Promise<void> =>
   new Promise((resolve, reject) => start((error) => (error === null ? resolve() : reject(error))));
 
 /** Writes a file without any sync, as a process that was killed may leave it. */
@@ -50,6 +51,20 @@ function writeUnsynced(path: string, text: string): void {
   }
 }
 
+/** The disk's open descriptors must be those of its present files, so that it can read and restore them. */
+function expectGuarded(disk: GuardedDisk): void {
+  const texts = (read: (name: string) => Uint8Array) =>
+    disk.list().map((name) => [name, Buffer.from(read(name)).toString()]);
+  const expected = texts((name) => disk.readFile(name));
+  const readByDescriptor = (name: string) => disk.readRange(name, 0, new Uint8Array(LARGE));
+  expect(texts(readByDescriptor)).toEqual(expected);
+  expect(disk.checkFolder().kind).toBe('there');
+
+  for (const name of disk.list()) rmSync(disk.pathOf(name));
+  expect(disk.checkFolder().kind).toBe('written-again');
+  expect(texts(readByDescriptor)).toEqual(expected);
+}
+
 /** Checks an operation on a node's disk, which has a `file` with the text `OLD`. */
 const onDisk = (build: (disk: GuardedDisk) => Operation | Promise<Operation>, repeats?: readonly RegExp[]) =>
   failEachSystemCall(async (folder) => {
@@ -59,7 +74,13 @@ const onDisk = (build: (disk: GuardedDisk) => Operation | Promise<Operation>, re
     disk.guard();
     // The disk now caches a descriptor, which must not outlive the file.
     disk.readRange('file', 0, new Uint8Array(1));
-    return { close: () => disk.close(), ...(await build(disk)) };
+
+    const close = async (failedCall: string): Promise<void> => {
+      // A file that cannot be opened stays unguarded, and a failed sync of the folder stops the node.
+      if (!/^open|^sync $/.test(failedCall)) expectGuarded(disk);
+      await disk.close();
+    };
+    return { close, ...(await build(disk)) };
   }, repeats);
 
 /** Writes to the file of this name, which must be the one that a restart finds. */
@@ -138,6 +159,7 @@ describe('a node’s disk with one failed system call and a power cut', () => {
         await overwrite(disk, 'file');
       },
       stored: {},
+      retries: true,
       atSuccess: ({ file }) => expect(file?.slice(0, NEW.length)).toBe(NEW),
     })));
 
@@ -222,11 +244,33 @@ describe('small files with one failed system call and a power cut', () => {
     ));
 });
 
+describe('UnnamedFile with short reads and writes', () => {
+  it('reports success exactly if all bytes were transferred', async () => {
+    const folder = temporaryFolder();
+    using _system = new SystemCalls(folder);
+    const file = new UnnamedFile(join(folder, 'history'));
+    file.writeSync(new Uint8Array(1), LARGE);
+
+    for (const length of [1, MAX_TRANSFER_BYTES, MAX_TRANSFER_BYTES + 1]) {
+      const bytes = new Uint8Array(length);
+      const results = await Promise.allSettled([
+        Promise.try(() => file.writeSync(bytes, 0)),
+        Promise.try(() => file.readSync(bytes, 0)),
+        finished((done) => file.write(bytes, 0, done)),
+        finished((done) => file.read(bytes, 0, done)),
+      ]);
+      const expected = length > MAX_TRANSFER_BYTES ? 'rejected' : 'fulfilled';
+      expect(results.map(({ status }) => status)).toEqual(results.map(() => expected));
+    }
+  });
+});
+
 describe('the file store with one failed system call and a power cut', () => {
   const [ID, OTHER_ID, THIRD_ID] = ['1'.repeat(32), '2'.repeat(32), '3'.repeat(32)];
   const text = textOf('upload', LARGE);
   const checksum = createHash('sha256').update(text).digest('hex');
-  const upload = { ...inspectBytes(bytesOf(text)), id: ID, name: 'a', bytes: LARGE, checksum, account: 1 };
+  const info = { type: 'text/plain', width: null, height: null };
+  const upload = { ...info, id: ID, name: 'a', bytes: LARGE, checksum, account: 1 };
 
   async function* body(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < LARGE; at += 1_100) yield bytesOf(text.slice(at, at + 1_100));
@@ -243,7 +287,7 @@ describe('the file store with one failed system call and a power cut', () => {
       referencedFiles: () => null,
       members: () => [{ id: self, role: 'voter' }],
       isCurrent: () => true,
-      inspect: async () => inspectBytes(bytesOf(text)),
+      inspect: async () => info,
       warn: () => undefined,
     });
   }
@@ -281,11 +325,17 @@ describe('the file store with one failed system call and a power cut', () => {
     failEachSystemCall(
       async (folder) => {
         makeFolder(join(folder, 'files'));
+        const files = new FileFolder(join(folder, 'files'), 0);
+        const arriving = await files.begin(THIRD_ID);
         await writeAtomically(join(folder, 'files', ID), text);
         for (const name of ['a.part', 'b.part', `${OTHER_ID}.json`])
           writeUnsynced(join(folder, 'files', name), '');
         return {
-          run: () => new FileFolder(join(folder, 'files')).clean(),
+          run: () => files.clean(),
+          close: () => {
+            expect(existsSync(arriving.path), 'the upload in progress is spared').toBe(true);
+            return arriving.drop();
+          },
           stored: { [`files/${ID}`]: text, [`files/${OTHER_ID}.json`]: undefined },
         };
       },

@@ -1,7 +1,7 @@
 /*
  * Stands between the product and `node:fs`, for the files below one folder. It lists the system calls, makes
  * one of them fail, and knows what a power cut would leave. The files are real, but no sync reaches them.
- * Every read and write of more than a few bytes is short, so its caller's loop runs again.
+ * Every read and write of more than `MAX_TRANSFER_BYTES` is short, so its caller's loop runs again.
  *
  * Only the blocking functions are modeled. The others call them a turn later, so that a sync for which nobody
  * waits has not happened yet.
@@ -17,12 +17,14 @@ import { SimFile } from '../../../src/raft/testing/sim-file.ts';
 export type Files = Readonly<Record<string, string>>;
 
 type Inode = SimFile | 'folder';
+// oxlint-disable-next-line typescript/no-explicit-any -- the functions of `node:fs` have many signatures
 type AnyFunction = (...args: any[]) => unknown;
 
 const real = { ...fs };
 const realPromises = { ...fs.promises };
 
-const shortened = (bytes: number): number => Math.min(bytes, 700);
+export const MAX_TRANSFER_BYTES = 700;
+const shortened = (bytes: number): number => Math.min(bytes, MAX_TRANSFER_BYTES);
 
 export class SystemCalls implements Disposable {
   /** The calls since `failCall`, such as `fsync data/identity.json.tmp`. */

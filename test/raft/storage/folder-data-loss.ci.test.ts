@@ -13,7 +13,7 @@ import { isOnlyOnDisk } from '../../../src/raft/core/entry.ts';
 import { LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { lastEntryPosition, readFolder } from '../../../src/raft/storage/open-folder.ts';
-import { SimDisk, SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { expectNothingDeleted, FolderFixture, lastRecoveredIndex, memberFolder } from './folder-fixture.ts';
 import {
   openAsOtherNode,
@@ -161,42 +161,6 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(fixture.open().doubt).toMatchObject({ kind: 'suspect' });
     expect(fixture.folder.folderId, 'the previous ID may have been used').not.toBe(folderId);
     expectNothingDeleted(before, fixture);
-  });
-
-  it.each(DAMAGES)('recovers from %s to the same log if the power fails at any step', (kind, damage) => {
-    const damagedFolder = (): FolderFixture => {
-      const fixture = memberFolder();
-      damage(fixture);
-      return fixture;
-    };
-
-    // An uninterrupted repair shows where the log should end, and how many disk calls the repair takes.
-    const expected = damagedFolder();
-    const calls = expected.disk.blockingCalls;
-    const end = lastRecoveredIndex(expected.open());
-    const steps = expected.disk.blockingCalls - calls;
-    expect(steps).toBeGreaterThan(0);
-
-    for (const survive of [true, false]) {
-      for (let step = 1; step <= steps; step += 1) {
-        const fixture = damagedFolder();
-        const before = fixture.fileContents();
-        const { folderId } = readIdentity(fixture.disk) ?? { folderId: '' };
-
-        // `offset >> 9` is the sector number, so every other sector survives.
-        fixture.disk.cutPowerAt(step, (_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
-        // `cutPowerAt` makes that disk call throw.
-        expect(() => fixture.open()).toThrow(SimPowerCut);
-        fixture.disk.crash(() => survive);
-
-        const opened = fixture.open();
-        expect(opened.doubt, `cut at step ${step}`).not.toBeNull();
-        expect(lastRecoveredIndex(opened)).toBe(end);
-        expect(opened.folderId).not.toBe(folderId);
-        if (kind !== 'foreign') expect(opened.doubt?.kind).toBe(kind);
-        expectNothingDeleted(before, fixture);
-      }
-    }
   });
 
   it.each(DAMAGES)('reports %s again at each start until the repair is durable', (kind, damage) => {

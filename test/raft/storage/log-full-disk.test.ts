@@ -78,13 +78,6 @@ describe('roomBytes of the log', () => {
     expect(before - fixture.store.roomBytes).toBeGreaterThanOrEqual(5000);
     expect(before - fixture.store.roomBytes).toBeLessThan(5200);
   });
-
-  it('is 0 after a write has failed', () => {
-    const fixture = logWithVote();
-    fixture.disk.failNext('write');
-    fixture.appendDurably(batchOf({ entries: [entryOf(1, 1)] }));
-    expect(fixture.store.roomBytes).toBe(0);
-  });
 });
 
 describe('the log on a full disk', () => {

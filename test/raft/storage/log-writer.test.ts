@@ -8,7 +8,6 @@
 
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { DiskError } from '../../../src/disk/disk.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { NO_TERM } from '../../../src/raft/core/ids.ts';
 import { startLog } from '../../../src/raft/storage/log-writer.ts';
@@ -281,47 +280,6 @@ describe('DiskLogStore when the disk runs out of space', () => {
 });
 
 describe('DiskLogStore when the disk fails', () => {
-  it.each(['write', 'sync'] as const)(
-    'reports a failed %s once, and acknowledges nothing afterwards',
-    (kind) => {
-      const fixture = logWithOneEntry();
-      fixture.disk.failNext(kind);
-      fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
-      fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
-      fixture.disk.completeAll();
-      expect([fixture.failures, fixture.acknowledged]).toEqual([['io'], 1]);
-
-      fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
-      fixture.store.retryReserve();
-      expect(fixture.disk.pending).toEqual([]);
-      expect(fixture.failures).toEqual(['io']);
-    },
-  );
-
-  it('treats no-space during a sync as fatal, because the written data is unknown', () => {
-    const fixture = logWithOneEntry();
-    fixture.disk.failNext('sync', 'no-space');
-    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
-    expect([fixture.failures, fixture.alarms]).toEqual([['io'], []]);
-  });
-
-  it('does not resume when a write completes after a fatal reservation', () => {
-    const fixture = logWithOneEntry();
-    fixture.disk.failNext('reserve');
-    for (const index of [2, 3]) fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(3_000))] }));
-    fixture.disk.completeAll();
-
-    expect([fixture.failures, fixture.acknowledged, fixture.store.roomBytes]).toEqual([['io'], 2, 0]);
-  });
-
-  it('does not open if writing the durability mark fails', () => {
-    const fixture = logWithOneEntry();
-    fixture.disk.writeDurably = (name) => {
-      throw new DiskError('io', name, 'the cable is loose');
-    };
-    expect(() => fixture.open()).toThrow('the cable is loose');
-  });
-
   it('makes the zeros of a repair durable, even if their sync had failed', () => {
     const { disk } = logWithOneEntry();
     disk.overwrite(SEGMENT, 6_000, Uint8Array.of(1));
@@ -421,23 +379,6 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
     fixture.disk.completeAll();
     expect(fixture.alarms).toEqual(['no-space', 'room-again']);
     expect(fixture.store.roomBytes).toBeGreaterThan(0);
-  });
-
-  it('starts the next segment once there is space for its header', () => {
-    const fixture = logWithOneEntry();
-    fixture.disk.copiesOnWrite = true;
-    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3_000))] }));
-    fixture.disk.freeBytes = 0;
-    fixture.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3_000))] }));
-    fixture.disk.completeAll();
-    expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space'], 2]);
-
-    fixture.disk.freeBytes = 1_000_000;
-    fixture.store.retryReserve();
-    fixture.disk.completeAll();
-    expect([fixture.alarms.at(-1), fixture.acknowledged]).toEqual(['room-again', 3]);
-    fixture.disk.crash(() => false);
-    expect(fixture.open().entries).toHaveLength(3);
   });
 
   it('opens without free space, unless an unmarked batch must be written again', () => {

@@ -121,55 +121,6 @@ describe('writing a snapshot', () => {
     expect(() => writer.add([new Uint8Array(65_537)], () => undefined)).toThrow(RangeError);
   });
 
-  it('deletes the previous snapshot only after the new one is complete', () => {
-    const fixture = memberFolder();
-    fixture.takeSnapshot(3, 1);
-    const [before] = snapshotFiles(fixture);
-
-    const writer = fixture.folder.snapshots.write(metaOf(6, 1));
-    writer.add([new TextEncoder().encode('piece')], () => undefined);
-    fixture.disk.completeAll();
-    writer.finish(() => undefined);
-    while (fixture.folder.snapshots.newest?.meta.index === 3) {
-      expect(fixture.disk.list()).toContain(before);
-      fixture.disk.completeNext();
-    }
-
-    fixture.disk.completeAll();
-    expect(snapshotFiles(fixture)).toHaveLength(1);
-    expect(fixture.open().snapshots.newest?.meta.index).toBe(6);
-  });
-
-  it('is atomic, whenever the power fails', () => {
-    for (const survive of [true, false]) {
-      for (let steps = 0; steps <= 14; steps += 1) {
-        const fixture = memberFolder();
-        fixture.takeSnapshot(3, 1);
-        const writer = fixture.folder.snapshots.write(metaOf(6, 1));
-        let published = false;
-        writer.add([new TextEncoder().encode('c'.repeat(3000))], () =>
-          writer.finish(() => {
-            published = true;
-          }),
-        );
-        for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
-
-        // `offset >> 9` is the sector number, so every other sector survives.
-        fixture.disk.crash((_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
-
-        const { snapshots, doubt } = fixture.open();
-        expect(doubt).toBeNull();
-        expect([3, 6]).toContain(snapshots.newest?.meta.index);
-        if (published) expect(snapshots.newest?.meta.index).toBe(6);
-        expect(newestPieces(fixture)).toEqual(
-          snapshots.newest?.meta.index === 6 ? ['c'.repeat(3000)] : ['a', 'b'],
-        );
-        fixture.disk.completeAll();
-        expect(snapshotFiles(fixture), 'nothing unfinished is left').toHaveLength(1);
-      }
-    }
-  });
-
   it('leaves no file behind when it is abandoned at any step', () => {
     for (let steps = 0; steps <= 6; steps += 1) {
       const fixture = memberFolder();

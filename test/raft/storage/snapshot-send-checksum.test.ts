@@ -37,27 +37,4 @@ describe('sending a snapshot that was corrupted after it was stored', () => {
       fixture.flip(name, offset);
     }
   });
-
-  it('allows chunks to be re-read, and verifies the checksum again when it starts over', () => {
-    const fixture = memberFolder();
-    const stored = fixture.takeSnapshot(5, 1);
-    const [name = ''] = snapshotFiles(fixture);
-    const file = fixture.folder.snapshots.open(stored);
-    const errors: unknown[] = [];
-    const read = (from: number, to: number): void => {
-      file.read(from, to - from, (error) => errors.push(error?.message ?? null));
-      fixture.disk.completeAll();
-    };
-
-    read(0, 10);
-    read(10, 20);
-    read(10, 20);
-    read(20, stored.bytes);
-    expect(errors).toEqual([null, null, null, null]);
-
-    fixture.flip(name, 30);
-    read(0, 20);
-    read(20, stored.bytes);
-    expect(errors.at(-1)).toContain('does not match its checksum any more');
-  });
 });

@@ -140,6 +140,17 @@ function survives(code: () => void): boolean {
   }
 }
 
+/** Whether a node must run on after this fault, or must stop. Null if it may do either. */
+function runsOn(call: string, { code }: Fault): boolean | null {
+  if (code === 'power-cut') return false;
+  // The next snapshot tries again, and a leftover file only wastes space.
+  if (/^(read|remove) |\.part$/.test(call)) return true;
+  // The contents of the disk are now unknown.
+  if (code === 'io' || call.startsWith('sync')) return false;
+  // A shortage may prevent a start, but it stops no open log.
+  return /^(write|reserve) /.test(call) ? true : null;
+}
+
 /** Calls `play` for each call, fault and ending, and names the case that fails. */
 function forEachFailure(
   calls: readonly string[],
@@ -198,10 +209,8 @@ describe('a data folder with one failed disk call and a power cut', () => {
       const { user, isRunning } = disturb(operation, call, fault);
       expect(user.disk.failedCall).toBe(calls[call]);
 
-      // A shortage stops no log, unless it hits a sync. Any other error of the log does.
-      const isOfLog = /^(write|sync|reserve) log/.test(calls[call]!);
-      const isShortage = ['no-space', 'too-many-files'].includes(fault.code);
-      if (isOfLog) expect(isRunning).toBe(isShortage && !calls[call]!.startsWith('sync'));
+      expect(isRunning, 'whether the node runs on').toBe(runsOn(calls[call]!, fault) ?? isRunning);
+      if (isRunning) expect(user.disk.list().filter((name) => name.endsWith('.part'))).toEqual([]);
 
       if (ending === 'restart') {
         if (!isRunning) {
@@ -279,6 +288,9 @@ describe('the repair of a data folder, with one failed disk call and a power cut
       const reopened = fixture.open();
       expect(doubt ?? reopened.doubt?.kind, 'the reported loss').toBe(undisturbed.doubt);
       expect(reopened.folderId).not.toBe(oldId);
+      // Only the log's own first write may be torn. The damaged records are gone.
+      if (!calls.slice(0, call + 1).some((name) => name.startsWith('write ')))
+        expect(reopened.recovered.tornTail).toBeNull();
       fixture.append(batchOf({ hardState: hardStateOf(9, 'n3') }));
       expect(readIdentity(disk)?.doubt).toBeNull();
 
