@@ -65,7 +65,13 @@ export class World {
     check(code !== 'endless', 'the command never ends');
     check(!stderr.includes('unexpected error'), 'the command prints a stack trace instead of a message');
     check(code !== 0 || !command.hasLostOutput, 'the command succeeded, but its output was not written');
-    if (code === 0) checkNone(unsynced.list(), 'the command succeeded, but a power cut could still lose');
+
+    // After this warning, a power cut may bring back a backup's previous note, which lists its lost files too.
+    const mayKeepOlderNote = stderr.includes('some files of the older backup were not removed');
+    const atRisk = unsynced
+      .list()
+      .filter((it) => !(mayKeepOlderNote && /^the name .*\.missing\.json$/.test(it)));
+    if (code === 0) checkNone(atRisk, 'the command succeeded, but a power cut could still lose');
     for (const option of args.filter((word) => word.startsWith('--')))
       this.reached.add(`${args[0]} ${option}`);
     return { code, stdout, stderr };
