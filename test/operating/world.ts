@@ -66,7 +66,7 @@ export class World {
     check(!stderr.includes('unexpected error'), 'the command prints a stack trace instead of a message');
     check(code !== 0 || !command.hasLostOutput, 'the command succeeded, but its output was not written');
 
-    // After this warning, a power cut may bring back a backup's previous note, which lists its lost files too.
+    // After this warning, a power cut may bring back the previous note, which lists the lost files too.
     const mayKeepOlderNote = stderr.includes('some files of the older backup were not removed');
     const atRisk = unsynced
       .list()

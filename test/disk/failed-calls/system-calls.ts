@@ -59,7 +59,7 @@ export class SystemCalls implements Disposable {
     this.#plan = { call, code };
   }
 
-  /** What a power cut leaves, if it loses all unsynced names, and if it keeps them. It loses unsynced bytes. */
+  /** The synced bytes that a power cut leaves, if it loses all unsynced names, and if it keeps them. */
   afterPowerCut(): readonly Files[] {
     return [this.#durableNames, this.#names].map((names) => {
       const isReachable = (path: string): boolean =>

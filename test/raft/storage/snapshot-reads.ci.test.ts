@@ -65,7 +65,7 @@ describe('reading a stored snapshot', () => {
         const flip = () => damaged !== null && fixture.flip(name, damaged % stored.bytes);
         let isRefused = false;
         flip();
-        for (let from = 0; from < Math.min(end, stored.bytes) && !isRefused; from += chunkBytes) {
+        for (let from = 0; from < Math.min(end, stored.bytes); from += chunkBytes) {
           for (let reads = repeatsChunks ? 2 : 1; reads > 0; reads -= 1) {
             file.read(
               from,

@@ -9,7 +9,14 @@ import { withSizes } from '../../../../src/base/fixed-size.ts';
 import { DiskError } from '../../../../src/disk/disk.ts';
 import { readIdentity } from '../../../../src/raft/storage/folder-identity.ts';
 import { SimDisk, SimPowerCut, type KeepSector } from '../../../../src/raft/testing/sim-disk.ts';
-import { cutLastBatch, deleteLog, flipBitMidLog, openAsOtherNode, type Damage } from '../folder-damage.ts';
+import {
+  cutLastBatch,
+  deleteLog,
+  FIRST_SEGMENT,
+  flipBitMidLog,
+  openAsOtherNode,
+  type Damage,
+} from '../folder-damage.ts';
 import { CLUSTER_ID, expectNothingDeleted, FolderFixture, memberFolder } from '../folder-fixture.ts';
 import { batchOf, contentsOf, hardStateOf } from '../log-fixture.ts';
 import { FailingDisk, type Fault } from './failing-disk.ts';
@@ -250,6 +257,8 @@ describe('the repair of a data folder, with one failed disk call and a power cut
   it.each<[string, Damage, readonly RegExp[]]>([
     ['a lost tail', cutLastBatch, [/^writeDurably/]],
     ['a flipped bit', flipBitMidLog, [/^writeDurably/, /^rename/]],
+    // This leaves the vote, and cuts off several blocks of its segment.
+    ['damage early in a segment', (fixture) => fixture.flip(FIRST_SEGMENT, 4_300), [/^writeDurably/]],
     ['a deleted log', deleteLog, [/^replaceFile/]],
     ['the files of another node', openAsOtherNode, [/^rename/]],
     ['a log that peers proved useless', forgetAll, [/^rename/]],
