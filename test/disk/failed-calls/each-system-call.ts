@@ -24,7 +24,7 @@ export interface Operation {
 }
 
 /** Creates the state before the operation, in an empty folder. */
-export type Prepare = (folder: string, system: SystemCalls) => Operation | Promise<Operation>;
+type Prepare = (folder: string, system: SystemCalls) => Operation | Promise<Operation>;
 
 /** The files that are being written. */
 const TEMPORARY = /\.(tmp|part)$/;
