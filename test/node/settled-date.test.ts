@@ -70,11 +70,14 @@ class Node {
   }
 }
 
-/** Errors beyond what an ordinary restart can hide. */
-const wrongClocks = fc.oneof(
-  fc.integer({ min: 15 * MINUTE_MS + 1, max: 3_000 * DAY_MS }),
-  fc.integer({ min: -NOON, max: -HOUR_MS }),
-);
+/** No error, and two that differ from it and from each other by more than an ordinary restart can hide. */
+const clockErrors = fc
+  .uniqueArray(fc.oneof(fc.integer({ min: -9_000, max: 72_000 }), fc.constantFrom(-1, 1, -NOON / HOUR_MS)), {
+    minLength: 2,
+    maxLength: 2,
+  })
+  .filter((hours) => !hours.includes(0))
+  .map((hours) => [0, ...hours.map((it) => it * HOUR_MS)]);
 
 describe('SettledDate', () => {
   it('accepts the first date of a new cluster', () => {
@@ -92,22 +95,31 @@ describe('SettledDate', () => {
     expect(node.date.nowMs()).toBeNull();
   });
 
-  it('never gives a wrong date that lasts less than five minutes, however often the node restarts', async () => {
-    const boot = fc.record({ errorMs: wrongClocks, lastsMs: fc.nat(5 * MINUTE_MS - 1) });
+  it('gives another date exactly once it has lasted five minutes, whatever came before', async () => {
+    const step = fc.record({
+      clock: fc.nat(2),
+      restarts: fc.constantFrom(false, false, true),
+      lastsMs: fc.oneof(fc.nat(6 * MINUTE_MS), fc.constantFrom(5 * MINUTE_MS - 1, 5 * MINUTE_MS)),
+    });
     await fc.assert(
-      fc.property(fc.nat(10 * MINUTE_MS), fc.array(boot, { minLength: 1 }), (quietMs, boots) => {
+      fc.property(fc.nat(10 * MINUTE_MS), clockErrors, fc.array(step), (quietMs, errorsMs, steps) => {
         const node = new Node();
         node.idle(quietMs);
+        let [settledErrorMs, sinceMs] = [0, node.trueMs];
 
-        for (const { errorMs, lastsMs } of boots) {
-          node.reboot(0, errorMs);
-          expect(node.date.nowMs()).toBeNull();
-          node.run(lastsMs);
-          expect(node.date.nowMs()).toBeNull();
+        for (const { clock, restarts, lastsMs } of steps) {
+          const errorMs = errorsMs[clock]!;
+          if (restarts || errorMs !== node.errorMs) sinceMs = node.trueMs;
+          node.errorMs = errorMs;
+          if (restarts) node.start();
+
+          for (const ms of [0, lastsMs]) {
+            node.run(ms);
+            const isPlausible = node.trueMs + errorMs >= Date.UTC(2026, 0, 1);
+            if (isPlausible && node.trueMs - sinceMs >= 5 * MINUTE_MS) settledErrorMs = errorMs;
+            expect(node.date.nowMs()).toBe(errorMs === settledErrorMs ? node.trueMs + errorMs : null);
+          }
         }
-
-        node.errorMs = 0;
-        expect(node.date.nowMs()).toBe(node.trueMs);
       }),
     );
   });
@@ -152,18 +164,6 @@ describe('SettledDate', () => {
     expect(node.date.nowMs()).toBe(NOON + 15 * MINUTE_MS);
     node.errorMs = -1;
     expect(node.date.nowMs()).toBeNull();
-  });
-
-  it('starts the wait again at a further jump', () => {
-    const node = new Node();
-    node.reboot(DAY_MS, DAY_MS);
-    node.idle(4 * MINUTE_MS);
-
-    node.errorMs = 0;
-    node.idle(4 * MINUTE_MS);
-    expect(node.date.nowMs()).toBeNull();
-    node.idle(MINUTE_MS);
-    expect(node.date.nowMs()).toBe(node.trueMs);
   });
 
   it('does not count the time without a leader', () => {
