@@ -15,9 +15,9 @@ export function alarmMakers(
       verdict: pick('faulty', 'faulty', 'well', 'unknown', 'removed'),
       text: pick('Alarm: a fault.', 'Alarm over: no fault.'),
     }),
-    'alarm-message': () => ({ account: chat.machine.people().alarms.nextRecipients[0] ?? account() }),
+    'alarm-message': () => ({ account: pick(account(), ...chat.machine.people().alarms.nextRecipients) }),
     'alarm-emailed'() {
-      const [email] = chat.machine.people().alarms.emails;
+      const email = pick(undefined, ...chat.machine.people().alarms.emails);
       return { account: email?.account ?? account(), number: email?.number ?? 1 };
     },
   };

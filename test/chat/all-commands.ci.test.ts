@@ -8,7 +8,8 @@
  *
  * Each kind of command must succeed, and each kind of record must pass through a snapshot. `limit-checker.ts`
  * checks that the upkeep deletes what exceeds a limit, and `personal-values.ts` gives each traced value a
- * marker. The word `Exempt` marks each exception, with its reason.
+ * marker. `belongings.ts` checks that a ban and the like end all that an account has. The word `Exempt`
+ * marks each exception, with its reason.
  *
  * A deleted personal value must be in neither the snapshot nor the administrators' lists, in any case of its
  * letters. One email address is tried in several fields and spellings. `test/chat/bounds` overflows the fixed
@@ -44,6 +45,7 @@ import { copyOf } from './snapshot/snapshot-helpers.ts';
 import { expectEqual } from '../support/expect-equal.ts';
 import { abandonedRoomsOf } from './cleanup-makers.ts';
 import { watchFactors } from './random-factors.ts';
+import { BELONGING_SITUATIONS, watchBelongings } from './belongings.ts';
 import { checkGuests } from './guest-invariants.ts';
 
 const SMALL_LIMITS = {
@@ -55,7 +57,7 @@ const SMALL_LIMITS = {
   outstandingPerClient: 50,
   stateBytes: 500_000,
 };
-const STEPS = 800;
+const STEPS = 1_000;
 const seeds = fc.noBias(fc.nat());
 
 /** Asserts that the incrementally maintained hash and size equal the recomputed ones. */
@@ -155,7 +157,9 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         // Both replicas apply the same step, and sometimes a corrupted copy of it.
         const step = steps.next().value;
         const checkFactors = watchFactors(chat, state, step, acceptedCodes);
+        const checkBelongings = watchBelongings(chat, state, step, reached);
         const result = applyStep(chat, step);
+        if (isSuccess(result)) checkBelongings();
         if (checkFactors()) reached.add('a login with a code');
         if (checkGuests(state)) reached.add('a guest in a room');
         expectEqual(applyStep(replica, step), result, JSON.stringify(step));
@@ -202,6 +206,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
       'a login with a code',
       'a guest in a room',
       ...COMMAND_KINDS,
+      ...BELONGING_SITUATIONS,
       ...new ChatState().tables.types.map(({ item }) => `restored record ${item}`),
     ],
   );

@@ -2,17 +2,22 @@
  * Among more than a hundred kinds of commands, those that depend on each other rarely meet. So a run has
  * stretches in which most commands come from one "theme". Those are also aimed, because a blind draw is
  * nearly always refused: an edit needs a recent message, and its author on the connection.
+ *
+ * Even so, an account rarely has two of anything when it loses them. So between the themes, one user gathers
+ * zero, one or several of each kind of `belongings.ts`, and then meets a command that ends them.
  */
 
-import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
-import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
-import { connectionNumber } from '../../src/chat/ids.ts';
+import { LOGGED_COMMANDS, type CommandBody } from '../../src/chat/commands/index.ts';
+import { OPERATOR_COMMANDS, type OperatorCommand } from '../../src/chat/operator/index.ts';
+import { clientKey, connectionNumber } from '../../src/chat/ids.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { withTicket } from '../support/with-ticket.ts';
 import { AllCommands, type CommandKind } from './all-commands.ts';
-import { n1, n2, type Chat, type TestConnection } from './harness.ts';
+import { ENDED_BY } from './belongings.ts';
+import { checkedLogin, create, n1, n2, type Chat, type TestConnection } from './harness.ts';
 import { NODE, isSuccess } from './inspected-chat.ts';
+import { KEYS } from './post-makers.ts';
 import type { Dice } from './privacy/dice.ts';
 import type { Step } from './random-log.ts';
 import { withFactors } from './random-factors.ts';
@@ -183,6 +188,18 @@ const THEMES: readonly Theme[] = [
 /** These give the commands of every theme something to work on. */
 const BASICS: readonly CommandKind[] = ['send', 'send', 'found', 'join'];
 const LOGINS: readonly CommandKind[] = ['create', 'login', 'login', 'choose-password'];
+/** Each adds one belonging of the sender, or of the user whom it names. */
+const GATHERING: readonly CommandKind[] = [
+  'push',
+  'app',
+  'section',
+  'save',
+  'remind',
+  'schedule',
+  'thread-read',
+  'user-group',
+  'alarm',
+];
 
 const STEPS_PER_THEME = 80;
 const MAX_DRAWS = 20;
@@ -197,9 +214,9 @@ export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generato
   let usesFactors = false;
 
   /** Draws commands until the rules would accept one. Asking them changes nothing. */
-  function aim(kind: CommandKind, senders: readonly TestConnection[]): Step {
+  function aim(kind: CommandKind, senders: readonly TestConnection[], makers = commands): Step {
     for (let draws = 1; ; draws += 1) {
-      const drawn = commands.make(kind);
+      const drawn = makers.make(kind);
       const sender = NODE_COMMANDS.has(drawn.kind) ? NODE : dice.among(senders)!;
       const at = { node: sender.node, number: connectionNumber(sender.number) };
       const body = withTicket(chat.machine, at, usesFactors ? withFactors(drawn, chat, dice) : drawn);
@@ -229,6 +246,51 @@ export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generato
     return aim(dice.oneIn(5) ? dice.among(BASICS)! : dice.weighted(theme), loggedIn);
   }
 
+  function* gatherAndLose(): Generator<Step> {
+    const step = (connection: TestConnection, body: CommandBody, number: number | null = null): Step => ({
+      kind: 'command',
+      connection,
+      number,
+      body,
+    });
+    const operate = (command: OperatorCommand) => step(NODE, { kind: 'operate', operator: 'root', command });
+    const connect = () => ({ node: dice.pick(n1, n2), number: (nextConnection += 1) });
+    const amount = () => Array.from({ length: dice.pick(0, 1, 1, 2, 3) });
+
+    // The user is new, so that no earlier step has taken their rights.
+    const [desk, name] = [connect(), `user${nextConnection}x`];
+    const makers = new AllCommands(chat, dice, NODE_COMMANDS, { name: () => name });
+    yield operate({ kind: 'registration', registration: 'open' });
+    yield step(desk, create(name, 'hash'));
+    const inviter = chat.view(desk)?.account?.index;
+    if (inviter === undefined) return;
+
+    yield operate({ kind: 'push', push: 'on', contact: 'mailto:root@example.com' });
+    yield operate({ kind: 'grant-admin', name });
+    for (const kind of ['join', 'found', 'send', 'send'] as const) yield aim(kind, [desk]);
+    for (const kind of GATHERING)
+      for (const _ of amount()) yield aim(kind, [desk], kind === 'user-group' ? makers : commands);
+
+    // No administrator becomes a guest. Losing that role would also withdraw the invitations.
+    yield operate({ kind: 'revoke-admin', name });
+    for (const _ of amount())
+      yield operate({ kind: 'invite', key: dice.among(KEYS)!, uses: 1, forMs: 1e9, note: '', inviter });
+    for (const _ of amount()) {
+      const device = connect();
+      yield step(device, { kind: 'hello-device', client: clientKey(`${device.number}`), floor: 1 });
+      yield step(device, checkedLogin(chat, `${name}123`, true), 1);
+    }
+
+    // Deleting ends the most kinds. Nobody becomes a guest while sign-up is open.
+    const ending = dice.pick('operate delete', ...(Object.keys(ENDED_BY) as CommandKind[]));
+    if (ending === 'operate make-guest') yield operate({ kind: 'registration', registration: 'invited' });
+    yield aim(ending, [desk], makers);
+
+    // The themes need the space for their own accounts, and open sign-up.
+    yield operate({ kind: 'delete', name });
+    yield operate({ kind: 'registration', registration: 'open' });
+  }
+
   const randomTheme = (): Theme =>
     Object.fromEntries(Array.from({ length: 30 }, () => [dice.among(COMMAND_KINDS), 1]));
   for (;;) {
@@ -239,5 +301,8 @@ export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generato
     const theme = dice.oneIn(3) ? randomTheme() : dice.among(THEMES)!;
     usesFactors = theme === SECOND_FACTORS && state.rules >= VERSION_WITH.secondFactors;
     for (let at = 0; at < STEPS_PER_THEME; at += 1) yield stepOf(theme);
+
+    usesFactors = false;
+    if (state.rules >= VERSION_WITH.guests) yield* gatherAndLose();
   }
 }
