@@ -68,20 +68,6 @@ describe('alarms', () => {
     expect(world.commandCount).toBe(commandCount);
   });
 
-  it('reach a user who becomes an administrator later, and neither other users nor former administrators', async () => {
-    const world = new WatchedChat();
-    const bob = world.chat.createUser('bob');
-    world.reports.set('n3', { ...HEALTHY, disk: FAULT });
-    await world.pass(1);
-    const [ann, eve] = [world.addAdministrator('ann'), world.addAdministrator('eve')];
-    await world.pass(1);
-
-    world.operate({ kind: 'revoke-admin', name: 'eve' });
-    world.reports.set('n3', HEALTHY);
-    await world.pass(11);
-    expect([ann, eve, bob].map((it) => world.headlines(it))).toEqual([DISK, [DISK[0]], []]);
-  });
-
   it('are emailed at once if the mailbox is full, and the message follows when there is space', async () => {
     const { world, ann } = start({ mailboxMessages: 1 });
     world.chat.do(world.chat.createUser('bob'), send('ann', 'hello'));

@@ -35,6 +35,8 @@ export class WatchedChat {
   readonly reports = new Map<string, HealthReport | null>(['n1', 'n2', 'n3'].map((it) => [it, HEALTHY]));
   readonly emails: Email[] = [];
   isMailServerUp = true;
+  /** The addresses whose emails the mail server postpones. */
+  readonly postponed = new Set<string>();
   /** Whether the log loses the next command of a watch. */
   losesCommand = (): boolean => false;
   commandCount = 0;
@@ -96,13 +98,15 @@ export class WatchedChat {
       ask: async (member) => this.reports.get(member) ?? null,
       submit: async (body) => {
         if (this.losesCommand()) return undefined;
-        this.chat.advanceTime(this.nowMs - this.#lastEntryMs);
+
+        // `Chat` counts a millisecond for each entry, but those of one poll have the same time in a real log.
+        this.chat.advanceTime(this.nowMs - this.#lastEntryMs - 1);
         this.#lastEntryMs = this.nowMs;
         this.commandCount += 1;
         return this.asNode(body);
       },
       send: async (email, isWanted) => {
-        if (!this.isMailServerUp || !(await isWanted())) return 'not-now';
+        if (!this.isMailServerUp || this.postponed.has(email.to) || !(await isWanted())) return 'not-now';
         this.emails.push(email);
         return 'taken';
       },
