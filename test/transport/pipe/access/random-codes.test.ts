@@ -6,10 +6,12 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/base/units.ts';
+import { FLOOR } from '../../../../src/chat/version-table.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { assertCovering } from '../../../support/assert-covering.ts';
 import { SEED, STEP_MS } from '../../../support/authenticator.ts';
 import { Situations } from '../../../support/generated-runs.ts';
+import { NEXT } from '../../../support/next-rules.ts';
 import { randomRuns } from '../../../support/test-depth.ts';
 import { ANN, GuardedChat, NEW_SEED } from './guarded-chat.ts';
 
@@ -21,7 +23,7 @@ const situations = new Situations<string>('an hour', 'otp code-used', 'move-fact
 const enrolled = (seed: string, spent: number) => ({ seed, spent, wrong: 0, delayedUntilMs: 0 });
 
 function check(dice: Dice): void {
-  const chat = new GuardedChat();
+  const chat = new GuardedChat(dice.pick(FLOOR, NEXT));
   const [caller, isGuessing] = [chat.caller(), dice.oneIn(3)];
   let past: ReturnType<typeof enrolled> | null = null;
 

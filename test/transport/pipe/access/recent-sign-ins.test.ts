@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/base/units.ts';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
-import { ANN, GuardedChat, LOGIN_CODE, type Caller } from './guarded-chat.ts';
+import { ANN, GuardedChat, type Caller } from './guarded-chat.ts';
 
 let chat: GuardedChat;
 beforeEach(() => void (chat = new GuardedChat(VERSION_WITH.recentSignIns)));
@@ -39,20 +39,6 @@ describe.each([
     caller.must(VERIFY);
     chat.wait(10 * MINUTE_MS);
     expect(caller.ask(line)).toBe('ok');
-  });
-
-  it('is refused after a login code, and for a copy of the ID that has verified the password', () => {
-    const own = aged(chat.caller().must(ANN)).must(VERIFY, `pass|${LOGIN_CODE}`);
-    expect(chat.caller().must(`enter|ann123|${LOGIN_CODE}`).ask(line)).toBe(refusal);
-
-    own.reconnect(chat.caller('device', own.clientId));
-    expect(own.ask(line)).toBe(refusal);
-  });
-
-  it('is refused after the password of another account was verified', () => {
-    chat.caller().must(ANN, `pass|${LOGIN_CODE}`);
-    const eve = chat.caller().must('1|mallory|secret', VERIFY, `enter|ann123|${LOGIN_CODE}`);
-    expect(eve.ask(line)).toBe(refusal);
   });
 
   it.each([

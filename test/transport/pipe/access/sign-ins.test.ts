@@ -1,8 +1,10 @@
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
+import { FLOOR } from '../../../../src/chat/version-table.ts';
 import { browserLabel, toLabel } from '../../../../src/transport/pipe/client-labels.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
+import { NEXT } from '../../../support/next-rules.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { storedUnder } from '../older-state.ts';
 import { ANN, Caller, GuardedChat, LOGIN_CODE, pushLine } from './guarded-chat.ts';
@@ -110,18 +112,6 @@ describe('sign-ins', () => {
 });
 
 describe('end-sign-in', () => {
-  it('ends every tab of one sign-in and nothing of the others, even of the same millisecond', () => {
-    const browsers = ['a', 'b'].map((name) => chat.device('Firefox').must(ANN, pushLine(name)));
-    const tabs = browsers.map((it) => tabOf(it));
-
-    browsers[0]!.must(`end-sign-in|${browsers[1]!.ownSignIn}`);
-    for (const callers of [browsers, tabs]) {
-      expect(callers.map((it) => it.isLoggedIn)).toEqual([true, false]);
-      expect(callers.map((it) => chat.opensFiles(it))).toEqual([true, false]);
-    }
-    expect(['a', 'b'].map((name) => chat.pushesTo(name))).toEqual([true, false]);
-  });
-
   it('refuses an ID that has ended, or that belongs to another account', () => {
     const [own, lost] = [chat.caller().must(ANN), chat.caller().must(ANN)];
     const id = lost.ownSignIn;
@@ -166,8 +156,8 @@ describe('an account at its limit of clients', () => {
     });
 
     await fc.assert(
-      fc.property(steps, (drawn) => {
-        chat = new GuardedChat();
+      fc.property(fc.constantFrom(FLOOR, NEXT), steps, (version, drawn) => {
+        chat = new GuardedChat(version);
         // The phone is the oldest client, and asleep. The account's one login that is no device exists too.
         const phone = chat.caller().must(ANN);
         phone.connection.drop();

@@ -7,10 +7,12 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { WEEKDAYS, builtInText } from '../../../../src/chat/text/later.ts';
+import { FLOOR } from '../../../../src/chat/version-table.ts';
 import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { assertCovering } from '../../../support/assert-covering.ts';
 import { Situations } from '../../../support/generated-runs.ts';
+import { NEXT } from '../../../support/next-rules.ts';
 import { randomRuns } from '../../../support/test-depth.ts';
 import { LaterChat } from './later-chat.ts';
 
@@ -87,7 +89,7 @@ function* takeDue(timer: Timer, nowMs: number): Generator<string> {
 }
 
 function check(dice: Dice): void {
-  const chat = new LaterChat();
+  const chat = new LaterChat(dice.pick(FLOOR, NEXT));
   const timers = new Map<string, Timer>();
   const dueFires = () => fireCommands(chat.machine, { nowMs: () => 0, wallTimeMs: () => chat.nowMs });
   const fires: object[] = [];
