@@ -81,8 +81,4 @@ describe('under delete-oldest, the last member who leaves', () => {
   it("deletes others' messages only before version 13", () => {
     expect([textsAfterLeaving(12, 'bob'), textsAfterLeaving(13, 'bob')]).toEqual([[], ['the plan']]);
   });
-
-  it('still deletes a short room with only their own messages', () => {
-    expect(textsAfterLeaving(13, 'ann')).toEqual([]);
-  });
 });

@@ -6,10 +6,13 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
+import { FLOOR } from '../../../src/chat/version-table.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
 import { TIGHT_CONVERSATION_LIMITS, randomConversationLog } from '../conversations/random-conversations.ts';
 import { StepFitter } from '../step-fitter.ts';
@@ -112,8 +115,9 @@ const log = fc
 
 it('random login and email commands keep the invariants and survive a snapshot', async () => {
   await fc.assert(
-    fc.property(log, fc.nat(300), (steps, at) => {
-      const chat = new Chat({ accounts: 5, clientsPerAccount: 3 });
+    fc.property(fc.constantFrom(FLOOR, NEXT), log, fc.nat(300), (version, steps, at) => {
+      const machine = new ChatMachine({ rules: NEXT_RULES });
+      const chat = new Chat({ accounts: 5, clientsPerAccount: 3 }, { version, machine });
       // Random logs lower the limits to these, which removes no members. Set them first, so that no room
       // exceeds them.
       chat.do({ node: n1, number: 0 }, { kind: 'configure', limits: TIGHT_CONVERSATION_LIMITS });
@@ -130,7 +134,7 @@ it('random login and email commands keep the invariants and survive a snapshot',
       play(steps.slice(0, at));
       expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.memoryUse().usedBytes);
 
-      const restored = chat.withMachine(copyOf(chat.machine));
+      const restored = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
       expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
       // Play the rest on the original, and repeat the same adapted steps on the restored copy.
       for (const played of play(steps.slice(at))) applyStep(restored, played);

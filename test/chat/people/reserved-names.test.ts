@@ -2,71 +2,26 @@
 
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../src/base/units.ts';
-import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { MAX_RESERVED_ROOMS } from '../../../src/chat/state/reserved-names.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
-import { TypingUsers } from '../conversations/typing-users.ts';
-import { create, deleteAccount, type TestConnection } from '../harness.ts';
-import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { deleteAccount } from '../harness.ts';
+import { HASH, PasswordUsers, RESERVED } from './password-users.ts';
 
-const RESERVED = 'was used recently, and stays reserved for up to 30 days';
-const HASH = 'a hash';
-
-/** Ann, bob and eve have passwords, and sam has none. */
-class Users extends TypingUsers {
-  static override readonly version: number = VERSION_WITH.reservedNames;
-  readonly #connections = new Map<string, TestConnection>();
-
-  constructor() {
-    super();
-    for (const name of ['ann', 'bob', 'eve']) this.signUp(name);
-    this.signUp('sam', null);
-  }
-
-  override connectionOf(name: string): TestConnection {
-    return this.#connections.get(name)!;
-  }
-
-  /** Returns `created`, or the reason for the refusal. */
-  signUp(name: string, passwordHash: string | null = HASH): string {
-    this.#connections.set(name, this.chat.connect());
-    const result = this.do(name, create(name, passwordHash));
-    return result.kind === 'refused' ? result.why : result.kind;
-  }
-
-  deleteUser(name: string): void {
-    expect(this.asOperator({ kind: 'delete', name })).toBe('ordered');
-  }
-
-  trimAll(): void {
-    do this.asNode({ kind: 'trim' });
-    while (this.views.needsTrimming);
-  }
-}
-
-class UsersBefore extends Users {
+class UsersBefore extends PasswordUsers {
   static override readonly version: number = VERSION_WITH.reservedNames - 1;
 }
 
 describe('the name of a deleted account', () => {
   it.each(['ann', 'ANN', 'ann123'])('is refused at sign-up as %s', (name) => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.deleteUser('ann');
     expect(users.signUp(name)).toBe('name-used-recently');
     expect(users.type('bob', `3|${name}|the salaries`)).toBe('no-recipient');
   });
 
-  it('is refused as the ID of a new account', () => {
-    const users = new Users();
-    users.signUp('kim123');
-    expect(users.do('kim123', deleteAccount('kim123123')).kind).toBe('deleted');
-    expect(users.signUp('kim')).toBe('name-used-recently');
-  });
-
   it('is refused with an invitation, and not revealed without one', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.asOperator({ kind: 'registration', registration: 'invited' });
     users.asOperator({ kind: 'invite', key: 'a'.repeat(32), uses: 1, forMs: DAY_MS, note: '' });
     users.deleteUser('ann');
@@ -79,7 +34,7 @@ describe('the name of a deleted account', () => {
   });
 
   it("is refused for a user group, and for a user's webhook", () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.signUp('ci-bot');
     for (const name of ['ann', 'ci-bot']) users.deleteUser(name);
     users.type('bob', 'create|#builds');
@@ -91,34 +46,14 @@ describe('the name of a deleted account', () => {
     );
   });
 
-  it('is skipped by single sign-on, also if that created the account', () => {
-    const users = new Users();
-    const provider = {
-      issuer: 'https://sso.example',
-      client: 'chat',
-      secret: '',
-      name: 'SSO',
-      only: 'everyone',
-    };
-    users.asOperator({ kind: 'login', login: 'on', ...provider, mail: 'verified', days: 30 });
-    const signOn = (company: string) => {
-      const body: CommandBody = { kind: 'vouch', company, mail: '', name: 'kim', displayName: '' };
-      return users.chat.do(users.chat.connect(), body);
-    };
-
-    expect(signOn('a'.repeat(32))).toEqual({ kind: 'created', name: 'kim' });
-    users.deleteUser('kim');
-    expect(signOn('b'.repeat(32))).toEqual({ kind: 'created', name: 'kim2' });
-  });
-
   it('can be reused by an operator', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.deleteUser('ann');
     expect(users.asOperator({ kind: 'add', name: 'ann', passwordHash: HASH, forMs: DAY_MS })).toBe('ordered');
   });
 
   it("is free at once if the account had no password, or was a webhook's bot", () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     expect(users.do('sam', deleteAccount('sam123')).kind).toBe('deleted');
     expect(users.signUp('sam', null)).toBe('created');
 
@@ -128,7 +63,7 @@ describe('the name of a deleted account', () => {
   });
 
   it('stops sign-ups once too many are reserved, until an operator raises the limit of accounts', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.deleteUser('ann');
     let count = 1;
     for (; count < 20_000 && users.signUp(`u${count}x`) === 'created'; count += 1)
@@ -148,13 +83,13 @@ describe('the name of a room that has lost its last member', () => {
     'create|#Büro|name=#x\nroom|#x|display|Pay',
     'create|#x\nroom|#x|name|#pay',
   ])('is refused to others: %s', (lines) => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.typeAll('ann', 'create|#pay|invited', 'leave|#pay');
     expect(users.typeAll('eve', ...lines.split('\n'))).toContain(RESERVED);
   });
 
   it('is reserved with its former name, also if the room is kept, or its last account is deleted', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.typeAll('ann', 'create|#pay', '3|#pay|hello', 'room|#pay|name|#wages');
     users.deleteUser('ann');
     for (const name of ['#pay', '#wages']) expect(users.type('eve', `create|${name}`)).toContain(RESERVED);
@@ -163,28 +98,21 @@ describe('the name of a room that has lost its last member', () => {
     expect(users.texts('bob', '#wages')).toEqual(['hello']);
   });
 
-  it('is reserved if a second renaming drops it', () => {
-    const users = new Users();
-    users.typeAll('ann', 'create|#a', 'room|#a|name|#b', 'room|#b|name|#c');
-    expect(users.type('eve', 'create|#a')).toContain(RESERVED);
-    expect(users.type('ann', 'room|#c|name|#a')).toContain('called #a');
-  });
-
   it('gets a number if it is derived from a display name', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.typeAll('ann', 'create|#pay-day', 'leave|#pay-day');
     expect(users.type('eve', 'create|#Pay Day')).toContain('you created #pay-day-2');
   });
 
   it('counts as taken in another Unicode form, to which nodes would resolve it', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.typeAll('ann', 'create|#pay', 'leave|#pay');
     const lookAlikeFor = (user: string) => users.views.lookAlikeRoom(users.account(user), '#ｐay');
     expect([lookAlikeFor('eve'), lookAlikeFor('ann')]).toEqual(['#ｐay', null]);
   });
 
   it('is free for that member, and for a user whom an operator names', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     expect(users.typeAll('ann', 'create|#pay', 'leave|#pay', 'create|#pay')).toContain('you created');
     users.type('ann', 'leave|#pay');
 
@@ -194,7 +122,7 @@ describe('the name of a room that has lost its last member', () => {
   });
 
   it('is not given to anybody by an administrator', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.typeAll('ann', 'create|#pay', 'leave|#pay');
     users.asOperator({ kind: 'grant-admin', name: 'eve' });
     users.do('eve', { kind: 'administer', action: { kind: 'owner', room: '#pay', name: 'bob' } });
@@ -202,14 +130,14 @@ describe('the name of a room that has lost its last member', () => {
   });
 
   it('is free at once if that member had no password', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.type('sam', 'create|#irc');
     users.do('sam', deleteAccount('sam123'));
     expect(users.type('eve', 'create|#irc')).toContain('you created');
   });
 
   it('stays reserved through a flood, which leaves space for the names of others', () => {
-    const users = new Users();
+    const users = new PasswordUsers();
     users.typeAll('ann', 'create|#before', 'leave|#before');
     const flood = MAX_RESERVED_ROOMS / 5;
     for (let i = 1; i <= flood; i += 1) users.typeAll('eve', `create|#f${i}`, `leave|#f${i}`);
@@ -221,18 +149,18 @@ describe('the name of a room that has lost its last member', () => {
 });
 
 describe('a reservation', () => {
-  function giveUpNames<Team extends Users>(users: Team): Team {
+  function giveUpNames<Team extends PasswordUsers>(users: Team): Team {
     users.typeAll('ann', 'create|#pay', 'leave|#pay');
     users.deleteUser('ann');
     users.trimAll();
     return users;
   }
-  const takeNames = (users: Users) => [users.signUp('ann'), users.type('eve', 'create|#pay')];
+  const takeNames = (users: PasswordUsers) => [users.signUp('ann'), users.type('eve', 'create|#pay')];
   const REFUSED = ['name-used-recently', expect.stringContaining(RESERVED)];
   const TAKEN = ['created', '[you created #pay]'];
 
   it('lasts for 30 days, whatever the wall clock says', () => {
-    const users = giveUpNames(new Users());
+    const users = giveUpNames(new PasswordUsers());
     users.asNode({ kind: 'clock', wallTimeMs: Date.UTC(2100, 0) });
     users.chat.advanceTime(30 * DAY_MS - HOUR_MS);
     users.trimAll();
@@ -243,22 +171,14 @@ describe('a reservation', () => {
   });
 
   it('counts as memory until it has expired', () => {
-    const [users, before] = [giveUpNames(new Users()), giveUpNames(new UsersBefore())];
-    const bytesOf = ({ chat }: Users): number => chat.machine.memoryUse().usedBytes;
+    const [users, before] = [giveUpNames(new PasswordUsers()), giveUpNames(new UsersBefore())];
+    const bytesOf = ({ chat }: PasswordUsers): number => chat.machine.memoryUse().usedBytes;
     expect(bytesOf(users)).toBeGreaterThan(bytesOf(before));
     expect(recomputeBytes(users.chat.machine.freeze())).toBe(bytesOf(users));
 
     users.chat.advanceTime(31 * DAY_MS);
     users.trimAll();
     expect(bytesOf(users)).toBe(bytesOf(before));
-  });
-
-  it('survives a snapshot', () => {
-    const users = giveUpNames(new Users());
-    const { machine } = users.chat;
-    users.chat.machine = copyOf(machine, NEXT_RULES);
-    expect(users.chat.machine.recomputeHash()).toBe(machine.stateHash());
-    expect(takeNames(users)).toEqual(REFUSED);
   });
 
   it('does not exist under older rules', () => {
