@@ -36,11 +36,13 @@ class Reservations {
 const isSame = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
 it('each name that a room loses is refused to all but its last holder for 30 days, and no other', async () => {
-  await assertAmounts(randomRuns(480), ['reserved names', 'names lost at once'], (dice, note) => {
+  const counted = ['reserved names', 'names lost at once', 'rooms that a deletion empties'];
+  await assertAmounts(randomRuns(1_200), counted, (dice, note) => {
     const users = new PasswordUsers();
     const reserved = new Reservations();
     const rooms = new Set<{ names: readonly string[]; readonly members: Set<string> }>();
     const names = ['#a', '#A', '#b', '#c', '#d'];
+    const people = ['ann', 'bob', 'sam'];
 
     const giveUp = (lost: readonly string[], user: string): void => {
       note('names lost at once', lost.length);
@@ -66,7 +68,20 @@ it('each name that a room loses is refused to all but its last holder for 30 day
 
     for (let step = 0; step < 100; step += 1) {
       reserved.disturb(users, dice);
-      const [user, name] = [dice.pick('ann', 'bob', 'sam'), dice.among(names)!];
+      const [user, name] = [dice.among(people)!, dice.among(names)!];
+
+      // A deleted account leaves all but its first rooms in later commands.
+      if (user !== 'sam' && dice.oneIn(12)) {
+        users.deleteUser(user);
+        const emptied = [...rooms].filter(({ members }) => members.delete(user) && members.size === 0);
+        note('rooms that a deletion empties', emptied.length);
+        for (const room of emptied) if (rooms.delete(room)) giveUp(room.names, user);
+
+        people[people.indexOf(user)] = `user${step}x`;
+        users.signUp(`user${step}x`);
+        continue;
+      }
+
       const room = dice.oneIn(3) ? undefined : dice.among([...rooms]);
       if (room === undefined) {
         if (take(user, `create|${name}`, name)) rooms.add({ names: [name], members: new Set([user]) });

@@ -145,6 +145,12 @@ describe('the name of a room that has lost its last member', () => {
 
     for (const name of ['#before', '#after']) expect(users.type('eve', `create|${name}`)).toContain(RESERVED);
     expect(users.type('bob', `create|#f${flood}`)).toContain('you created');
+
+    // Giving up a name again takes no more space, so it works even for the flooder.
+    users.chat.advanceTime(20 * DAY_MS);
+    users.typeAll('eve', 'create|#f1', 'leave|#f1');
+    users.chat.advanceTime(20 * DAY_MS);
+    expect(users.type('bob', 'create|#f1')).toContain(RESERVED);
   });
 });
 

@@ -32,12 +32,15 @@ import { ActivityLoader } from '../../../src/web/chat/session/activity-loader.ts
 import { MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { ReadMarks } from '../../../src/web/chat/session/read-marks.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
+import { NEXT } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { TypingUsers } from '../conversations/typing-users.ts';
 import { blocking } from './blocking-views.ts';
 
 /** The open room #hall, which shows its history to newcomers. Ann has not joined yet. */
 class Hall extends TypingUsers {
+  static override readonly version = NEXT;
+
   constructor() {
     super('ann', 'ben', 'cleo');
     this.do('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });

@@ -28,11 +28,11 @@ it.each<[string, object, object]>([
   ['a backup without space', backup({ outcome: 'no-space' }), { backup: fault('too little space') }],
   ['a backup without a folder', backup({ outcome: 'no-folder' }), { backup: fault('/b is missing') }],
   ['a backup that no longer runs', oldBackup, { backup: fault('for two days') }],
-  [
-    'an old backup under a wrong clock',
-    { ...oldBackup, wrongClocks: [{ node: 'n1' }] },
-    { backup: 'unknown' },
-  ],
+  ...[['n1'], ['n2'], ['n1', 'n2'], ['n2', 'n1'], ['n2', 'n3']].map((nodes): [string, object, object] => [
+    `an old backup while the clocks of ${nodes.join()} are wrong`,
+    { ...oldBackup, wrongClocks: nodes.map((node) => ({ node })) },
+    { backup: nodes.includes('n1') ? 'unknown' : fault('for two days') },
+  ]),
   ['an old backup under an unsettled date', { ...oldBackup, isDateSettled: false }, { backup: 'unknown' }],
   ['a failed renewal', { renewalFailure: 'Port 80\r\nis closed' }, { renewal: fault('Port 80 is closed.') }],
 ])('healthOf judges %s', (_title, fields, faults) => {

@@ -28,8 +28,15 @@ function* verdictsOf({ reports }: WatchedChat): Generator<[Verdict, readonly str
   const verdictOf = (check: string | object = 'unknown') =>
     (typeof check === 'string' ? check : 'faulty') as Verdict;
 
-  for (const [node, report] of reports) {
+  for (const node of NODES) {
     const about = (fault: keyof typeof HEADLINES) => HEADLINES[fault].map((it) => it.replace('n3', node));
+    const report = reports.get(node);
+    if (report === undefined) {
+      for (const fault of ['down', 'disk', 'backup'] as const)
+        yield ['well', [about(fault)[0]!, `Alarm over: ${node} is no longer a member`]];
+      continue;
+    }
+
     yield [verdictOf(report?.down ?? FAULT), about('down')];
     yield [verdictOf(report?.disk), about('disk')];
     yield [verdictOf(report?.backup), about('backup')];
@@ -46,19 +53,26 @@ async function check(dice: Dice): Promise<void> {
     address: `${name}@example.com`,
     connection: world.addAdministrator(name),
     isAdministrator: true,
+    hasMissedAny: false,
     /** The raised alarms that the user knows of. */
     knows: new Set<string>(),
     messages: [] as string[],
     emails: [] as string[],
+    lateMessages: [] as string[],
     lateEmails: [] as string[],
   }));
 
   for (let step = 0; step < 8; step += 1) {
+    // A node is removed with any alarms, or after a silence that is too short to raise one.
+    const removed = dice.oneIn(4) ? dice.pick('n2', 'n3') : '';
+    if (world.reports.get(removed) === HEALTHY) {
+      world.reports.set(removed, null);
+      await world.pass(1);
+    }
+
     for (const user of users) {
       if (dice.oneIn(3)) user.isAdministrator = !user.isAdministrator;
       world.operate({ kind: user.isAdministrator ? 'grant-admin' : 'revoke-admin', name: user.name });
-      if (dice.oneIn(3)) world.postponed.add(user.address);
-      else world.postponed.delete(user.address);
     }
     for (const node of NODES.filter(() => dice.oneIn(2))) {
       const draw = () => dice.pick('well', 'well', 'well', 'unknown', FAULT);
@@ -67,10 +81,18 @@ async function check(dice: Dice): Promise<void> {
         dice.pick(null, HEALTHY, { ...HEALTHY, disk: draw(), backup: draw(), renewal: draw() }),
       );
     }
+    world.reports.delete(removed);
     if (dice.oneIn(2)) world.elect();
 
-    // That is long enough for every alarm to begin or end.
-    await world.pass(12);
+    const messagesWait = dice.oneIn(4);
+    world.losesCommand = (kind) => (kind === 'alarm-message' ? messagesWait : dice.oneIn(20));
+
+    // Every alarm begins or ends within eleven minutes. Then only the blocked addresses still fail.
+    const blocked = users.map(({ address }) => address).filter(() => dice.oneIn(3));
+    world.postpones = (address) => blocked.includes(address) || dice.oneIn(4);
+    await world.pass(11);
+    world.postpones = (address) => blocked.includes(address);
+    await world.pass(2);
 
     const administrators = users.filter((it) => it.isAdministrator);
     const verdicts = [...verdictsOf(world)];
@@ -78,7 +100,7 @@ async function check(dice: Dice): Promise<void> {
     for (const [verdict, [raised = '', over = '']] of verdicts) {
       const informed = administrators.filter((it) => it.knows.has(raised));
       const tell = (user: (typeof users)[number], headline: string): void => {
-        user.messages.push(headline);
+        user.lateMessages.push(headline);
         user.lateEmails.push(headline);
       };
 
@@ -99,25 +121,35 @@ async function check(dice: Dice): Promise<void> {
       for (const user of administrators) user.knows.add(raised);
     }
 
-    for (const { name, address, connection, isAdministrator, messages, emails, lateEmails } of users) {
-      if (!isAdministrator) lateEmails.length = 0;
+    const { all } = world.chat.machine.people().alarms;
+    expect(all.filter(({ node }) => node !== '' && !world.reports.has(node))).toEqual([]);
+    expect(new Set(world.emails.map(({ id }) => id)).size).toBe(world.emails.length);
+
+    for (const user of users) {
+      const { name, address, connection, isAdministrator, messages, emails, lateMessages, lateEmails } = user;
+
+      // What waits for a former administrator is dropped when its turn comes.
+      user.hasMissedAny ||= !isAdministrator && lateMessages.length + lateEmails.length > 0;
+      const dueMessages = messagesWait ? [] : lateMessages.splice(0);
+      if (isAdministrator) messages.push(...dueMessages);
+      else lateEmails.length = 0;
       reached.add(amountOf('late emails', lateEmails.length));
-      if (!world.postponed.has(address)) emails.push(...lateEmails.splice(0));
+      if (!blocked.includes(address)) emails.push(...lateEmails.splice(0));
 
       const [gotMessages, gotEmails] = [world.headlines(connection), world.subjects(name)];
       expect(gotMessages.toSorted(), `${name}, step ${step}`).toEqual(messages.toSorted());
       expect(gotEmails.toSorted(), `${name}, step ${step}`).toEqual(emails.toSorted());
 
       // Both arrive in the order in which the leader has noticed the faults.
-      const remaining = gotMessages.values();
-      expect(gotEmails.filter((subject) => remaining.find((it) => it === subject))).toEqual(gotEmails);
+      if (!user.hasMissedAny && lateMessages.length + lateEmails.length === 0)
+        expect(gotMessages).toEqual(gotEmails);
     }
   }
 }
 
 it('each administrator gets each alarm once, and its end if they know of it, whatever the others get', async () => {
   const property = fc.asyncProperty(fc.noBias(fc.nat()), (seed) => check(new Dice(seed)));
-  await assertCoveringAsync(property, randomRuns(180), () =>
+  await assertCoveringAsync(property, randomRuns(240), () =>
     Object.fromEntries(REQUIRED.map((it) => [it, reached.has(it)])),
   );
 });

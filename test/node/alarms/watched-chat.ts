@@ -35,10 +35,10 @@ export class WatchedChat {
   readonly reports = new Map<string, HealthReport | null>(['n1', 'n2', 'n3'].map((it) => [it, HEALTHY]));
   readonly emails: Email[] = [];
   isMailServerUp = true;
-  /** The addresses whose emails the mail server postpones. */
-  readonly postponed = new Set<string>();
+  /** Whether the mail server postpones the next email to this address. */
+  postpones: (address: string) => boolean = () => false;
   /** Whether the log loses the next command of a watch. */
-  losesCommand = (): boolean => false;
+  losesCommand: (kind: string) => boolean = () => false;
   commandCount = 0;
   nowMs = 0;
   #lastEntryMs = 0;
@@ -97,7 +97,7 @@ export class WatchedChat {
       members: () => [...this.reports.keys()],
       ask: async (member) => this.reports.get(member) ?? null,
       submit: async (body) => {
-        if (this.losesCommand()) return undefined;
+        if (this.losesCommand(body.kind)) return undefined;
 
         // `Chat` counts a millisecond for each entry, but those of one poll have the same time in a real log.
         this.chat.advanceTime(this.nowMs - this.#lastEntryMs - 1);
@@ -106,7 +106,7 @@ export class WatchedChat {
         return this.asNode(body);
       },
       send: async (email, isWanted) => {
-        if (!this.isMailServerUp || this.postponed.has(email.to) || !(await isWanted())) return 'not-now';
+        if (!this.isMailServerUp || this.postpones(email.to) || !(await isWanted())) return 'not-now';
         this.emails.push(email);
         return 'taken';
       },

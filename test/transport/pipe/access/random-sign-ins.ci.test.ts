@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/base/units.ts';
 import { FLOOR } from '../../../../src/chat/version-table.ts';
+import { chatWithNextRules, checkedLogin } from '../../../chat/harness.ts';
 import { assertAmounts } from '../../../chat/situations.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import { randomRuns } from '../../../support/test-depth.ts';
@@ -106,6 +107,9 @@ it('a ban, a logout or a deletion reaches each client of the account, also if it
     const command = dice.pick({ kind: 'ban', note: '' }, { kind: 'log-out' }, { kind: 'delete' });
     chat.operate({ ...command, name: 'ann' });
 
+    // A later reset, which revokes nothing, must not hide that from a client that is asleep.
+    if (command.kind === 'log-out' && dice.oneIn(2)) chat.reset();
+
     const notices =
       command.kind === 'delete' ? ['!logged-out|deleted'] : ['!revoked|', '!logged-out|operator'];
     for (const client of clients) {
@@ -117,6 +121,8 @@ it('a ban, a logout or a deletion reaches each client of the account, also if it
     expect(bystander.isLoggedIn).toBe(true);
   });
 });
+
+const LINK_OF_ANN = ['vouch|ann|new', 'link-needs-sign-in'] as const;
 
 /** Each guarded change of an account, and its refusal. Cleo's address would find her account. */
 const guardedChanges = (name: string) =>
@@ -134,6 +140,14 @@ it("a guarded change works exactly if this login or connection has had the accou
     const chat = new GuardedChat(NEXT);
     for (const name of ['ben', 'cleo']) chat.caller('nc').must(`1|${name}|secret`);
     chat.operate({ kind: 'address', name: 'cleo', mail: 'cleo@example.com' });
+
+    // After the loss of her second factor, ann's address no longer proves that an identity is hers.
+    const hasLostFactor = dice.oneIn(3);
+    if (hasLostFactor) {
+      chat.enrol();
+      chat.reset({ removesFactor: true });
+      chat.caller().must('0|ann123|once|secret');
+    }
 
     const users = [dice.pick('device', 'program', 'nc'), 'device' as const].map((kind) => ({
       kind,
@@ -175,9 +189,29 @@ it("a guarded change works exactly if this login or connection has had the accou
       note('recent proofs', proofs);
 
       // A change that succeeds ends the run, because it can end the login or the account.
-      const [line, refusal] = dice.pick(...guardedChanges(user.name));
+      const [line, refusal] = dice.pick(
+        ...guardedChanges(user.name),
+        ...(hasLostFactor ? [LINK_OF_ANN] : []),
+      );
       if (proofs === 0) expect(caller.ask(line), line).toBe(refusal);
       else if (dice.oneIn(10)) return void caller.must(line);
     }
   });
+});
+
+it("a check counts as verified only if it has matched the present password of the caller's account", () => {
+  const chat = chatWithNextRules();
+  const [ann] = ['ann', 'ben'].map((name) => chat.createUser(name, undefined, 'hash'));
+  const checksNow = () =>
+    ['ann123', 'ben123'].flatMap((id) => [true, false].map((matches) => checkedLogin(chat, id, matches)));
+  const proofsNow = () => checksNow().flatMap((it) => (it.kind === 'login' ? [it.proof] : []));
+
+  // A node checks a password before its command is applied, so a change can come in between.
+  const earlier = proofsNow();
+  chat.do(ann!, { kind: 'change-password', proof: earlier[0]!, passwordHash: 'another' });
+  const present = proofsNow();
+
+  const proofs = [{ kind: 'none' } as const, ...earlier, ...present];
+  const accepted = proofs.filter((proof) => chat.do(ann!, { kind: 'verified', proof }).kind === 'noted');
+  expect(accepted).toEqual([present[0]]);
 });
