@@ -1,16 +1,18 @@
 /* What version 13 of the rules changes about limits, stored settings and rooms without members. */
 
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { clientKey } from '../../src/chat/ids.ts';
 import type { ChatLimits } from '../../src/chat/state/records.ts';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { RefusingUsers } from './conversations/refusing-users.ts';
 import { Chat, login, n1, send } from './harness.ts';
 import { copyOf } from './snapshot/snapshot-helpers.ts';
 
-const chatBefore = (limits: Partial<ChatLimits> = {}): Chat =>
-  new Chat(limits, { version: 12, machine: new ChatMachine({ rules: NEXT_RULES }) });
+const chatBefore = (limits: Partial<ChatLimits> = {}, version = 12): Chat =>
+  new Chat(limits, { version, machine: new ChatMachine({ rules: NEXT_RULES }) });
 
 /** Switches, and goes on with a copy from a snapshot. */
 function switchRules(chat: Chat): void {
@@ -21,28 +23,34 @@ function switchRules(chat: Chat): void {
 }
 
 describe('the switch to version 13', () => {
-  it.each([
-    [8, 64],
-    [7, 7],
-    [100, 100],
-  ])('turns a clientsPerAccount of %d into %d', (clientsPerAccount, after) => {
-    const chat = chatBefore({ clientsPerAccount });
-    switchRules(chat);
-    expect(chat.machine.limits.clientsPerAccount).toBe(after);
-  });
+  it('raises only the former default of clientsPerAccount, and erases only fileAccess, from any version', async () => {
+    const versions = fc.integer({ min: VERSION_WITH.sharedSettings, max: 12 });
+    const settings = fc.subarray(['aMarker', 'fileAccess', 'someMarker']);
+    await fc.assert(
+      fc.property(
+        versions,
+        fc.constantFrom(7, 8, 8, 9, 100),
+        settings,
+        (version, clientsPerAccount, names) => {
+          const chat = chatBefore({ clientsPerAccount }, version);
+          const values = names.map((name) => ({ name, value: '"link"' }));
+          const command = { kind: 'settings', values } as const;
+          chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
+          const storedNames = () => [...chat.machine.people().sharedSettings.keys()].sort();
 
-  it('erases the shared setting fileAccess, and no other', () => {
-    const chat = chatBefore();
-    const values = ['fileAccess', 'someMarker'].map((name) => ({ name, value: '"link"' }));
-    chat.do(
-      { node: n1, number: 0 },
-      { kind: 'operate', operator: 'root', command: { kind: 'settings', values } },
+          // Until version 13, a node can go back to a release that needs both as they are.
+          if (version % 2 === 0) chat.machine.behaviourChanged(12);
+          expect([chat.machine.limits.clientsPerAccount, storedNames()]).toEqual([clientsPerAccount, names]);
+
+          switchRules(chat);
+          expect(chat.machine.limits.clientsPerAccount).toBe(
+            clientsPerAccount === 8 ? 64 : clientsPerAccount,
+          );
+          expect(storedNames()).toEqual(names.filter((it) => it !== 'fileAccess'));
+        },
+      ),
+      { numRuns: 30 },
     );
-    const storedNames = () => [...chat.machine.people().sharedSettings.keys()].sort();
-    expect(storedNames()).toEqual(['fileAccess', 'someMarker']);
-
-    switchRules(chat);
-    expect(storedNames()).toEqual(['someMarker']);
   });
 });
 

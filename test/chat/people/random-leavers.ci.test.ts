@@ -122,7 +122,10 @@ class Team {
     const body = { kind: 'vouch', company: name.padEnd(32, '0'), mail, name, displayName: '' } as const;
     const [used] = admitting;
     expect(this.#chat.signUpBy(name, body)).toBe(used === undefined ? 'sso-creates-none' : 'created');
-    if (used !== undefined) this.#users.add({ name, used, invitedAs: mail, mail, isGuest: false });
+    if (used === undefined) return;
+
+    expect(this.#chat.chat.machine.people().byName(name)).toMatchObject({ usedInvitation: used.number });
+    this.#users.add({ name, used, invitedAs: mail, mail, isGuest: false });
   }
 
   setAddress(): void {
@@ -181,12 +184,12 @@ it('shutting a user out revokes exactly the invitations that they know, which al
 
   await assertAmounts(randomRuns(720), counted, (dice, note) => {
     const team = new Team(dice, note);
-    const switches = [dice.below(20), 20 + dice.below(10)]
+    const switches = [dice.pick(dice.below(20), 25), dice.pick(20 + dice.below(10), 25)]
       .map((step) => (dice.oneIn(3) ? 0 : step))
       .toSorted((a, b) => a - b);
 
     for (let step = 0; step < STEPS; step += 1) {
-      if (step === switches[0]) team.switchTo(NEW - 1);
+      if (step === switches[0] && step !== switches[1]) team.switchTo(NEW - 1);
       if (step === switches[1]) team.switchTo(NEW);
       team[dice.weighted({ invite: 3, signUp: 3, signOn: 1, setAddress: 3, shutOut: 3 })]();
       team.check();
