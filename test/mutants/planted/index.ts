@@ -19,6 +19,7 @@ import { queueBugs } from './queues.ts';
 import { readBugs } from './reads.ts';
 import { replicationBugs } from './replication.ts';
 import { resourceLimitBugs } from './resource-limits.ts';
+import { secondRoundBugs } from './second-rounds.ts';
 import { sessionBugs } from './sessions.ts';
 import { snapshotBugs } from './snapshots.ts';
 import { snapshotFileBugs } from './snapshots-on-disk.ts';
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...driverBugs,
   ...linkBugs,
   ...chatBugs,
+  ...secondRoundBugs,
   ...pipeAndClientBugs,
   ...uploadBugs,
   ...queueBugs,
