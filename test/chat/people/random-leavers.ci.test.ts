@@ -70,7 +70,7 @@ class Team {
 
   #freeAddress(): string | undefined {
     const { machine } = this.#chat.chat;
-    const taken = this.#chat.chat.names().map((name) => machine.people().byName(name)?.mail);
+    const taken = this.#chat.chat.names().map((name) => machine.people().byName(name)?.mail.toLowerCase());
     return this.#dice.among(ADDRESSES.filter((it) => !taken.includes(it)));
   }
 
@@ -133,7 +133,8 @@ class Team {
     if (user === undefined) return;
 
     user.mail = this.#dice.oneIn(4) ? '' : (this.#freeAddress() ?? '');
-    this.#operate({ kind: 'address', name: user.name, mail: user.mail });
+    const mail = this.#dice.pick(user.mail, user.mail.toUpperCase());
+    this.#operate({ kind: 'address', name: user.name, mail });
   }
 
   shutOut(): void {

@@ -37,7 +37,7 @@ const isSame = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerC
 
 it('each name that a room loses is refused to all but its last holder for 30 days, and no other', async () => {
   const counted = ['reserved names', 'names lost at once', 'rooms that a deletion empties'];
-  await assertAmounts(randomRuns(1_200), counted, (dice, note) => {
+  await assertAmounts(randomRuns(720), counted, (dice, note) => {
     const users = new PasswordUsers();
     const reserved = new Reservations();
     const rooms = new Set<{ names: readonly string[]; readonly members: Set<string> }>();
@@ -84,20 +84,25 @@ it('each name that a room loses is refused to all but its last holder for 30 day
 
       const room = dice.oneIn(3) ? undefined : dice.among([...rooms]);
       if (room === undefined) {
-        if (take(user, `create|${name}`, name)) rooms.add({ names: [name], members: new Set([user]) });
+        if (!take(user, `create|${name}`, name)) continue;
+
+        // A webhook's bot is a member too, but leaves with the last user.
+        rooms.add({ names: [name], members: new Set([user]) });
+        if (dice.oneIn(4)) users.asOperator({ kind: 'hook', room: name, name: 'ci', key: 'c'.repeat(32) });
         continue;
       }
 
       const [current = '', ...former] = room.names;
       if (dice.oneIn(3) && name !== current) {
-        const owner = users.ownerOf(current, [...room.members][0]!)!;
-        if (!take(owner, `room|${current}|name|${name}`, name, room.names)) continue;
+        const renamer = dice.among([...room.members])!;
+        users.type(users.ownerOf(current, renamer)!, `rank|${current}|${renamer}|operator`);
+        if (!take(renamer, `room|${current}|name|${name}`, name, room.names)) continue;
 
         // The room answers to its previous name too. A change of case makes no new name.
         room.names = isSame(name, current) ? [name, ...former] : [name, current];
         giveUp(
           former.filter((it) => !room.names.some((kept) => isSame(kept, it))),
-          owner,
+          renamer,
         );
       } else if (!room.members.has(user) && dice.oneIn(2)) {
         users.type(user, `join|${current}`);

@@ -115,12 +115,13 @@ describe('alarms', () => {
     expect([world.headlines(ann), world.emails]).toEqual([[DISK[0]], []]);
   });
 
-  it('keep only the newest 50 notices for an administrator', async () => {
+  it('keep only the newest 50 notices for each administrator', async () => {
     const { world } = start();
+    world.addAdministrator('bob');
     for (let node = 1; node <= 52; node += 1)
       world.asNode({ kind: 'alarm', fault: 'disk', node: `n${node}`, verdict: 'faulty', text: `${node}` });
 
     const texts = world.chat.machine.people().alarms.emails.map(({ text }) => text);
-    expect([texts.length, texts[0], texts.at(-1)]).toEqual([50, '3', '52']);
+    expect([texts.length, texts[0], texts.at(-1)]).toEqual([2 * 50, '3', '52']);
   });
 });

@@ -24,6 +24,14 @@ it('alarms report a flapping fault once, and its end once, while leaders change 
       for (let flap = 0; flap < 3; flap += 1) {
         world.reports.set('n3', HEALTHY);
         await pass(dice.pick(0.1, 2, 9));
+
+        // A silence shows nothing about the other faults, and so begins their ten minutes anew.
+        if (fault !== 'down' && dice.oneIn(2)) {
+          world.reports.set('n3', null);
+          await pass(0.3);
+          world.reports.set('n3', HEALTHY);
+          await pass(9);
+        }
         world.reports.set('n3', faulty);
         await pass(dice.pick(0.3, 11));
       }

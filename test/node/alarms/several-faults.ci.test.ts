@@ -71,7 +71,9 @@ async function check(dice: Dice): Promise<void> {
     }
 
     for (const user of users) {
-      if (dice.oneIn(3)) user.isAdministrator = !user.isAdministrator;
+      // Nobody returns to the role during an alarm that they know of, which could then be repeated.
+      const mayChange = user.isAdministrator || user.knows.size === 0;
+      if (mayChange && dice.oneIn(3)) user.isAdministrator = !user.isAdministrator;
       world.operate({ kind: user.isAdministrator ? 'grant-admin' : 'revoke-admin', name: user.name });
     }
     for (const node of NODES.filter(() => dice.oneIn(2))) {
@@ -87,11 +89,13 @@ async function check(dice: Dice): Promise<void> {
     const messagesWait = dice.oneIn(4);
     world.losesCommand = (kind) => (kind === 'alarm-message' ? messagesWait : dice.oneIn(20));
 
-    // Every alarm begins or ends within eleven minutes. Then only the blocked addresses still fail.
-    const blocked = users.map(({ address }) => address).filter(() => dice.oneIn(3));
-    world.postpones = (address) => blocked.includes(address) || dice.oneIn(4);
+    // Every alarm begins or ends within eleven minutes. Until then, any email can also be postponed by chance.
+    const outcomes = new Map(
+      users.map(({ address }) => [address, dice.weighted({ taken: 5, 'not-now': 3, refused: 1 })]),
+    );
+    world.outcomeFor = (address) => (dice.oneIn(4) ? 'not-now' : outcomes.get(address)!);
     await world.pass(11);
-    world.postpones = (address) => blocked.includes(address);
+    world.outcomeFor = (address) => outcomes.get(address)!;
     await world.pass(2);
 
     const administrators = users.filter((it) => it.isAdministrator);
@@ -111,13 +115,8 @@ async function check(dice: Dice): Promise<void> {
       }
       if (verdict !== 'faulty') continue;
 
-      // The alarm forgets former administrators when it tells somebody, and so tells them again on return.
       reached.add(amountOf('administrators at an alarm', administrators.length));
-      if (informed.length === administrators.length) continue;
-      for (const user of users) {
-        if (!user.isAdministrator) user.knows.delete(raised);
-        else if (!user.knows.has(raised)) tell(user, raised);
-      }
+      for (const user of administrators) if (!user.knows.has(raised)) tell(user, raised);
       for (const user of administrators) user.knows.add(raised);
     }
 
@@ -134,7 +133,10 @@ async function check(dice: Dice): Promise<void> {
       if (isAdministrator) messages.push(...dueMessages);
       else lateEmails.length = 0;
       reached.add(amountOf('late emails', lateEmails.length));
-      if (!blocked.includes(address)) emails.push(...lateEmails.splice(0));
+      const outcome = outcomes.get(address);
+      const dueEmails = outcome === 'not-now' ? [] : lateEmails.splice(0);
+      if (outcome === 'taken') emails.push(...dueEmails);
+      else user.hasMissedAny ||= dueEmails.length > 0;
 
       const [gotMessages, gotEmails] = [world.headlines(connection), world.subjects(name)];
       expect(gotMessages.toSorted(), `${name}, step ${step}`).toEqual(messages.toSorted());

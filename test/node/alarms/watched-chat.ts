@@ -6,7 +6,7 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { AlarmWatch } from '../../../src/node/alarms/alarm-watch.ts';
 import type { HealthReport } from '../../../src/node/alarms/findings.ts';
-import type { Email } from '../../../src/transport/mail/mail.ts';
+import type { Email, Outcome } from '../../../src/transport/mail/mail.ts';
 import { chatWithNextRules, n1, type Chat, type TestConnection } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
@@ -35,8 +35,8 @@ export class WatchedChat {
   readonly reports = new Map<string, HealthReport | null>(['n1', 'n2', 'n3'].map((it) => [it, HEALTHY]));
   readonly emails: Email[] = [];
   isMailServerUp = true;
-  /** Whether the mail server postpones the next email to this address. */
-  postpones: (address: string) => boolean = () => false;
+  /** What a mail server that is up answers to the next email for this address. */
+  outcomeFor: (address: string) => Outcome = () => 'taken';
   /** Whether the log loses the next command of a watch. */
   losesCommand: (kind: string) => boolean = () => false;
   commandCount = 0;
@@ -78,7 +78,9 @@ export class WatchedChat {
   async pass(minutes: number, afterPoll = (): void => {}): Promise<void> {
     for (const endMs = this.nowMs + minutes * 60_000; this.nowMs < endMs; afterPoll()) {
       this.nowMs += POLL_MS;
-      await this.#watch.poll();
+
+      // The timer does not wait for a poll, so the second one finds the jobs running.
+      await Promise.all([this.#watch.poll(), this.#watch.poll()]);
     }
   }
 
@@ -106,9 +108,11 @@ export class WatchedChat {
         return this.asNode(body);
       },
       send: async (email, isWanted) => {
-        if (!this.isMailServerUp || this.postpones(email.to) || !(await isWanted())) return 'not-now';
-        this.emails.push(email);
-        return 'taken';
+        if (!this.isMailServerUp || !(await isWanted())) return 'not-now';
+
+        const outcome = this.outcomeFor(email.to);
+        if (outcome === 'taken') this.emails.push(email);
+        return outcome;
       },
       monotonicMs: () => this.nowMs,
     });
