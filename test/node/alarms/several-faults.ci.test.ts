@@ -87,7 +87,8 @@ async function check(dice: Dice): Promise<void> {
     if (dice.oneIn(2)) world.elect();
 
     const messagesWait = dice.oneIn(4);
-    world.losesCommand = (kind) => (kind === 'alarm-message' ? messagesWait : dice.oneIn(20));
+    world.losesCommand = (kind) =>
+      kind === 'alarm-message' ? messagesWait : dice.oneIn(kind === 'alarm-emailed' ? 3 : 20);
 
     // Every alarm begins or ends within eleven minutes. Until then, any email can also be postponed by chance.
     const outcomes = new Map(

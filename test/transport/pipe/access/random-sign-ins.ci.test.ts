@@ -92,11 +92,16 @@ it('a ban, a logout or a deletion reaches each client of the account, also if it
   await assertAmounts(randomRuns(480), ['logins', 'ended logins'], (dice, note) => {
     const chat = new GuardedChat(NEXT);
     const bystander = chat.caller().must('1|ben|secret');
-    const clients = Array.from({ length: dice.below(MAX_CLIENTS + 1) }, () => chat.caller().must(ANN));
+    const desk = chat.caller('nc').must(ANN, `app|bot|${APP_PASSWORD}`);
+    const clients = Array.from({ length: dice.below(MAX_CLIENTS + 1) }, () => chat.caller());
+    const bots = clients.filter(() => dice.oneIn(4));
+    for (const client of clients) client.must(bots.includes(client) ? `0|ann123|${APP_PASSWORD}` : ANN);
 
-    const desk = chat.caller('nc').must(ANN);
-    const ended = clients.filter(() => dice.oneIn(2));
-    for (const client of ended) desk.must(`end-sign-in|${client.ownSignIn}`);
+    // These two ways leave different reasons behind.
+    const signedOut = clients.filter((it) => !bots.includes(it) && dice.oneIn(2));
+    for (const client of signedOut) desk.must(`end-sign-in|${client.ownSignIn}`);
+    desk.must('unapp|bot');
+    const ended = [...signedOut, ...bots];
     note('logins', clients.length - ended.length);
     note('ended logins', ended.length);
 
