@@ -22,7 +22,7 @@ export const amountOf = (what: string, count: number): string =>
 
 export const everyAmountOf = (what: string): readonly string[] => [0, 1, 2].map((it) => amountOf(what, it));
 
-/** Plays seeded runs, which count what the rule under test meets. Each of `counted` must reach every amount. */
+/** Plays seeded runs, which count what a rule meets. Each of `counted` must reach every amount. */
 export function assertAmounts(
   numRuns: number,
   counted: readonly string[],

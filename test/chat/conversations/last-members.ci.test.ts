@@ -10,6 +10,7 @@ const COUNTED = ['other authors', 'webhooks of an emptied room', 'further rooms'
 it("a room outlasts its last member if others wrote in it, and no webhook's posts move to another", async () => {
   await assertAmounts(randomRuns(720), COUNTED, (dice, note) => {
     const users = new PasswordUsers();
+    if (dice.oneIn(2)) users.limitRooms();
     users.asNode({ kind: 'when-full', mode: dice.pick('refuse', 'delete-oldest') });
     const rooms = ['#a', '#b', '#c', '#d'].map((name) => {
       const members = ['ann', ...['bob', 'eve'].filter(() => dice.oneIn(2))];

@@ -35,6 +35,12 @@ export class PasswordUsers extends TypingUsers {
     return result.kind === 'refused' ? result.why : result.kind;
   }
 
+  /** Lets a deleted account leave only one room with each command. */
+  limitRooms(): void {
+    const limits = { ...this.chat.machine.freeze().conversations.limits, roomsOfAccount: 5 };
+    this.asNode({ kind: 'configure', limits });
+  }
+
   deleteUser(name: string): void {
     expect(this.asOperator({ kind: 'delete', name })).toBe('ordered');
     while (this.views.hasDepartures) this.asNode({ kind: 'depart' });

@@ -39,6 +39,7 @@ it('each name that a room loses is refused to all but its last holder for 30 day
   const counted = ['reserved names', 'names lost at once', 'rooms that a deletion empties'];
   await assertAmounts(randomRuns(720), counted, (dice, note) => {
     const users = new PasswordUsers();
+    users.limitRooms();
     const reserved = new Reservations();
     const rooms = new Set<{ names: readonly string[]; readonly members: Set<string> }>();
     const names = ['#a', '#A', '#b', '#c', '#d'];

@@ -90,7 +90,7 @@ async function check(dice: Dice): Promise<void> {
     world.losesCommand = (kind) =>
       kind === 'alarm-message' ? messagesWait : dice.oneIn(kind === 'alarm-emailed' ? 3 : 20);
 
-    // Every alarm begins or ends within eleven minutes. Until then, any email can also be postponed by chance.
+    // Every alarm begins or ends within eleven minutes. Until then, any email can be postponed.
     const outcomes = new Map(
       users.map(({ address }) => [address, dice.weighted({ taken: 5, 'not-now': 3, refused: 1 })]),
     );
