@@ -1,7 +1,6 @@
 /* Ann is a member, and Gina a guest in the open room #acme. The open room #plans has no guests. */
 
 import { describe, expect, it } from 'vitest';
-import { refusalText } from '../../../../src/chat/text/refusals.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -114,7 +113,7 @@ describe('a forward', () => {
 describe('an unknown name', () => {
   it.each<[string, (state: ChatState) => string | undefined]>([
     ['a search', (state) => filterWarnings('from:zed', state)[0]],
-    ['a refusal', (state) => explainRefusal(state, refusalText('no-person', { subject: 'zed' }))],
+    ['a refusal', (state) => explainRefusal(state, 'there is no account zed')],
     [
       'a refused message',
       (state) =>

@@ -74,7 +74,7 @@ export const ACTIONS = {
     if (!(await world.check())) return;
 
     const { page } = world;
-    const sender = isRoom(name) ? dice.pick(...NAMES) : name;
+    const sender = NAMES.find((it) => it === name) ?? dice.pick(...NAMES);
     const to = isRoom(name) ? name : page.user;
     const isSent = world.apply(sender, { kind: 'send', to, text: mine.text(), wallTimeMs: 0 });
     cluster.endBatch();
