@@ -99,7 +99,7 @@ const chains = fc.record({
 });
 
 describe('a forward to a guest', () => {
-  it('names no other room or author after any chain of forwards, and keeps the words and files', () => {
+  it('names no other room or author after any chain of forwards, and keeps the words and files', async () => {
     const property = fc.property(chains, ({ words, files, first, later, to }) => {
       let messages: readonly Message[] = [{ ...first, text: [words, ...files].join(' ') }];
       for (const hop of later)
@@ -112,7 +112,7 @@ describe('a forward to a guest', () => {
       expect(sent[0]).toContain(words.replace('/me ', '').split('\n')[0]);
       expect(sent.flatMap((text) => parseAllFiles(text).files)).toHaveLength(files.length);
     });
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(200) });
+    await fc.assert(property, { seed: SEED, numRuns: randomRuns(200) });
   });
 
   it.each(AUTHORS)('names no part of %s or the room, wherever an earlier quote was cut', (from) => {

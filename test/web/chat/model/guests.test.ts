@@ -117,7 +117,12 @@ describe('an unknown name', () => {
     [
       'a refused message',
       (state) =>
-        refusedBy({ line: '3|zed|hi', code: 'not-found', text: '', lines: [] }, {}, undefined, state)?.why,
+        refusedBy(
+          { line: '3|zed|hi', code: 'not-found', text: '', lines: [], ticket: 1, number: 1 },
+          {},
+          undefined,
+          state,
+        )?.why,
     ],
   ])('in %s may exist outside the rooms of a guest', (_, explain) => {
     expect(explain(gina)).toBe('zed is not among your rooms or the people in them.');

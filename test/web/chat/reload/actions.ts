@@ -80,9 +80,8 @@ export const ACTIONS = {
     cluster.endBatch();
     browser.send();
 
-    page.screen.go(
-      dice.pick<Place>({ kind: 'list' }, { kind: 'conversation', name: mine.room(), thread: 0 }),
-    );
+    const places: Place[] = [{ kind: 'list' }, { kind: 'conversation', name: mine.room(), thread: 0 }];
+    page.screen.go(dice.among(places)!);
     await browser.receive();
     await world.check();
     if (isSent && page.state.conversations.get(keyOf(name))?.unread === 1) world.note(LEFT_UNREAD);
