@@ -258,7 +258,7 @@ export const VERSIONS = [
       'revokedLogins', // A client remembers that a ban or `users logout` has ended its login.
       'erasedSettings', // The shared settings that no node reads any more are erased.
       'alarms', // Administrators get a message when a node, a disk, a backup or the renewal has a fault.
-      'separatedGuests', // Two guests need a common room, and no guest reads a group's lines of their absence.
+      'separatedGuests', // Two guests need a common room. A guest reads a group only from their join.
       'guestFreeWelcome', // A welcome room takes no new guests.
     ],
   },

@@ -1,4 +1,4 @@
-/* Checks and replies for the commands that admit guests, or that guests write with. `state/guests.ts` defines the role. */
+/* Checks and replies for admitting guests, and for what they write. `state/guests.ts` defines the role. */
 
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';

@@ -33,7 +33,7 @@ export function guestAudienceOf(state: ChatState, room: Readonly<Room>): GuestAu
   };
 }
 
-/** Before version 13, any member can bring an absent guest back into a group conversation, with its history. */
+/** Before version 13, an absent guest can be brought back into a group conversation, and reads it all. */
 const absentReaders = (state: ChatState, group: Readonly<Room>): readonly AccountIndex[] =>
   state.rules >= VERSION_WITH.separatedGuests
     ? []

@@ -1,4 +1,4 @@
-/* Adds to the reply of `invite`, `add` and `admin|invite-guest` which other guests the new guest will meet. */
+/* Adds to the reply of `invite`, `add` and `admin|invite-guest` the guests whom the new one will meet. */
 
 import type { ChatResult } from '../../chat/state/result.ts';
 import { describeOtherGuests, otherGuestsOf } from '../../chat/text/other-guests.ts';

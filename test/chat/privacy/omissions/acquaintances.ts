@@ -1,6 +1,6 @@
 /*
- * Whom a guest may know of: the members with whom it shares a conversation, and the guests with whom it shares a
- * room. Everybody else is a "stranger".
+ * Whom a guest may know of: the members with whom it shares a conversation, and the guests with whom it
+ * shares a room. Everybody else is a "stranger".
  * This file reads the first twin's stored records, and hides the strangers from the second twin.
  *
  * Omitting a stranger would shift the indexes of later accounts. So the twins differ in three other ways:

@@ -1,7 +1,7 @@
 /*
  * Two rival guests have two rooms each. The moderator ann admits and removes them at random, and the member
- * ben reopens group conversations and forwards messages. A model follows who is where, and after each step the
- * guests ask for all that they can.
+ * ben reopens group conversations and forwards messages. A model follows who is where, and after each step
+ * the guests ask for all that they can.
  */
 
 import * as fc from 'fast-check';
