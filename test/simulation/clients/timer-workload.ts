@@ -5,6 +5,9 @@ import type { Stream } from '../world/dice.ts';
 import type { World } from '../world/world.ts';
 import { deviceAccount, wildAccount } from './workload.ts';
 
+/** Joining or leaving one of two user groups. */
+const MEMBERSHIPS = ['yes', 'no'].flatMap((isMember) => ['oncall', 'leads'].map((name) => [name, isMember]));
+
 /** In winter, both name the same instants. A change between them can return to a posted occurrence. */
 const REPEATS = ['08:00 UTC', '09:00 Europe/Berlin'].map((time) => `mon,tue,wed,thu,fri,sat,sun ${time}`);
 /** A request about a timer that is due this soon races with the leader. */
@@ -29,8 +32,8 @@ export function timerLine(stream: Stream, { model, texts, calendar }: World, acc
   if (roll < 0.8) return `remind|${iso(soonMs)}|${stream.pick(['', message])}|${texts.next()}`;
   if (roll < 0.9) return `${stream.pick(['create', 'join'])}|${room}`;
   if (roll < 0.94) return `save|${message}`;
-  if (roll < 0.97) return `user-group|oncall|${account}|${stream.pick(['yes', 'no'])}`;
-  return `section|${to}|${stream.pick(['Sales', ''])}`;
+  if (roll < 0.97) return `user-group|${stream.pick(MEMBERSHIPS).join(`|${account}|`)}`;
+  return `section|${to}|${stream.pick(['Sales', 'Support', ''])}`;
 }
 
 function changeLine(stream: Stream, timer: RefTimer, soonMs: number, text: string): string {

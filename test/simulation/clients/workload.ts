@@ -132,7 +132,11 @@ export function deviceLine(stream: Stream, certain: number, texts: Texts, own: r
 
 /** Webhook codes, shared by the clients that create webhooks and those that post to them. */
 export const HOOK_CODES = ['monitoring-in-the-den', 'builds-that-have-failed'] as const;
-const BROWSER = `push|https://push.example/1|B${'A'.repeat(86)}|${'A'.repeat(22)}`;
+const PUSH_ADDRESSES = ['https://push.example/1', 'https://push.example/2'];
+const PUSH_LINES = [
+  ...PUSH_ADDRESSES.map((address) => `push|${address}|B${'A'.repeat(86)}|${'A'.repeat(22)}`),
+  ...PUSH_ADDRESSES.map((address) => `unpush|${address}`),
+];
 
 const EMOJI = ['👍', '🎉', '❤️'];
 
@@ -167,7 +171,7 @@ export function messageLine(
   if (roll < 0.86) return 'welcome';
   if (roll < 0.9) return `hook|${room}|${stream.pick(['alerts', 'builds'])}|${stream.pick(HOOK_CODES)}`;
   if (roll < 0.91) return `unhook|${room}|alerts`;
-  if (roll < 0.92) return stream.pick([BROWSER, 'unpush|https://push.example/1']);
+  if (roll < 0.92) return stream.pick(PUSH_LINES);
   return stream.pick([
     `show|${line}`,
     `reactions|${room}|1|1000`,
