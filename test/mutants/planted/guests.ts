@@ -1,6 +1,7 @@
-import { plantedByUs, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 const heldBy = 'test/chat/privacy/omissions/guests.ci.test.ts';
+const RIVALS = 'test/transport/pipe/guests/rivals.ci.test.ts';
 
 /** Planted bugs that show a guest a stranger or another room. Each removes the gate in one place. */
 export const guestBugs: readonly Mutant[] = [
@@ -9,8 +10,8 @@ export const guestBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "A guest gets another refusal for a stranger's history than for that of a missing account.",
     file: 'src/chat/state/conversation-tables.ts',
-    find: 'findKnown(state, account, name)',
-    replace: 'findKnown(state, 0, name)',
+    find: 'findPartner(state, account, name)',
+    replace: 'findPartner(state, 0, name)',
     heldBy,
   },
   {
@@ -39,5 +40,32 @@ export const guestBugs: readonly Mutant[] = [
     find: 'knowsOfRoom(state, account, conversation);',
     replace: "conversation.entry === 'open' || knowsOfRoom(state, account, conversation);",
     heldBy,
+  },
+  {
+    name: 'leak-guest-reads-absence',
+    origin: shippedBy('Conclave', '1.2.0'),
+    breaks: 'A guest who is brought back into a group conversation reads what was written meanwhile.',
+    file: 'src/chat/state/guests.ts',
+    find: 'since >= room.shownFrom',
+    replace: 'since < room.shownFrom',
+    heldBy: RIVALS,
+  },
+  {
+    name: 'leak-group-reopened-for-returners-only',
+    origin: plantedByUs,
+    breaks: 'A guest who has lost one of two rooms is brought back into a group with strangers.',
+    file: 'src/chat/commands/rooms/talk.ts',
+    find: 'toAdd.length === 0 ? null : refuseIntroduction(state, people)',
+    replace: 'toAdd.length === 0 ? null : refuseIntroduction(state, toAdd)',
+    heldBy: RIVALS,
+  },
+  {
+    name: 'leak-separated-guest-writes-in-group',
+    origin: plantedByUs,
+    breaks: 'Two separated guests keep writing to each other in a group conversation.',
+    file: 'src/chat/rules/rooms.ts',
+    find: 'return refuseIfSeparatedIn(state, room, index);',
+    replace: 'return null;',
+    heldBy: RIVALS,
   },
 ];

@@ -3,6 +3,15 @@ import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 /** Planted bugs in the write-ahead log and its recovery. */
 export const logOnDiskBugs: readonly Mutant[] = [
   {
+    name: 'no-sync',
+    origin: shippedBy('gaggle', '(it persists nothing)'),
+    breaks: 'A batch counts as durable without a sync, so a power cut loses acknowledged entries.',
+    file: 'src/raft/storage/log-writer.ts',
+    find: '    this.#write(segment.name, mark === null ? [records] : [partOf(mark), records], () => {\n',
+    replace:
+      '    if (mark !== null) this.#disk.write(segment.name, mark.offset, [mark.bytes], () => undefined);\n    this.#disk.write(segment.name, segment.position, chunks, () => {\n',
+  },
+  {
     name: 'failed-sync-within-segment-ignored',
     origin: plantedByUs,
     breaks: 'Only the last sync of a new segment must succeed, so its zeros may not be on the disk.',

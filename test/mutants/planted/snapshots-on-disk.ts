@@ -3,6 +3,26 @@ import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 /** Planted bugs in snapshot files, and in deleting the log segments that they cover. */
 export const snapshotFileBugs: readonly Mutant[] = [
   {
+    name: 'own-snapshot-removed-first',
+    origin: shippedBy('tikv', '#12618'),
+    breaks:
+      'The current snapshot is deleted when the node starts to write a new one, so a crash leaves it with neither.',
+    file: 'src/raft/storage/snapshot-folder.ts',
+    find: "    this.#writing = new OwnSnapshot(meta, this.#newPartFile('snapshot-own'), this.#listener);\n",
+    replace:
+      "    if (this.#newest !== null) this.#disk.remove(storedFileName(this.#newest));\n    this.#writing = new OwnSnapshot(meta, this.#newPartFile('snapshot-own'), this.#listener);\n",
+    theme: 'dies over snapshots',
+  },
+  {
+    name: 'uncovered-segments-dropped',
+    origin: shippedBy('amelie', '#17'),
+    breaks: 'Compaction deletes segments that no snapshot covers, so their entries are lost.',
+    file: 'src/raft/storage/segments.ts',
+    find: '({ neededUpTo }) => neededUpTo > index);',
+    replace: '({ neededUpTo }) => neededUpTo > index * 2);',
+    theme: 'dies over snapshots',
+  },
+  {
     name: 'previous-snapshot-removed-first',
     origin: shippedBy('skiff', '(read in its source); tikv #12618'),
     breaks:
