@@ -402,7 +402,7 @@ class InlineParser {
     this.#pop(opener);
     this.#parts.pop();
 
-    const url = text.slice(start, address.endInBrackets);
+    const url = address.url + text.slice(address.end, address.endInBrackets);
     return this.#takeLink(address.endInBrackets + 1, url, [...content, ...hostSuffix(words, url)]);
   }
 

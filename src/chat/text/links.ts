@@ -79,7 +79,10 @@ export function webAddressAt(text: string, start: number, marks: readonly string
 
   let end = endInBrackets;
   while (end > portEnd && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
-  return { end, endInBrackets, url: `${hasNoScheme ? 'http://' : ''}${text.slice(start, end)}` };
+
+  // Ignoring case, `SCHEME` takes the long `ſ` for an `s`, but `URL` does not.
+  const url = hasNoScheme ? `http://${text.slice(start, end)}` : text.slice(start, end);
+  return { end, endInBrackets, url: url.replace(/^httpſ/i, 'https') };
 }
 
 /**

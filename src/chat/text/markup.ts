@@ -313,6 +313,9 @@ const bullet = (number: number | null): string => (number === null ? '•' : `${
 /** Adds the host to a label that lacks it, because plain text has no other way to show where a link leads. */
 function withHost(label: string, url: string): string {
   const host = new URL(url).host.replace(/^www\./, '');
-  const isUrl = url === label || url === `http://${label}`;
-  return isUrl || label.toLowerCase().includes(host) ? label : `${label} (${host})`;
+  const isAddress = host === '' || url === label || url === `http://${label}`;
+
+  // Only a whole name counts, because `110.0.0.12` contains `10.0.0.1`.
+  const names = label.toLowerCase().split(/[^\p{L}\p{N}.:-]+/u);
+  return isAddress || names.includes(host) || names.includes(`www.${host}`) ? label : `${label} (${host})`;
 }

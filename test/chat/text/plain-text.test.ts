@@ -12,6 +12,11 @@ it.each([
   ['a quote in a quote', '> > a\n> b', '““a” b”'],
   ['a link with a label', '[sign in](https://www.evil.example/x)', 'sign in (evil.example)'],
   ['a label that has the host', '[a.example/7](https://a.example/7)', 'a.example/7'],
+  ['a label that only contains the host', '[110.0.0.12](http://10.0.0.1)', '110.0.0.12 (10.0.0.1)'],
+  ['a label with the host inside a word', '[Login](http://in/)', 'Login (in)'],
+  ['a label with another site', '[github.com/x](https://hub.com)', 'github.com/x (hub.com)'],
+  ['a long s in a scheme', 'httpſ://a.example', 'httpſ://a.example'],
+  ['a long s in a link', '[b](httpſ://a.example)', 'b (a.example)'],
   [
     'bare addresses',
     'https://bücher.example ann@a.example +49 30 123456',
