@@ -98,7 +98,10 @@ export function duplicateProblems(
 
     const isParticipant = keptConversations.some(({ members }) => members.includes(person.id));
     return isParticipant
-      ? [`${problem}, and --undo has kept a private conversation of that account. Delete ${name} first.`]
+      ? [
+          `${problem}, and --undo has kept a private conversation of that account, which ${replacedBy} cannot get.`,
+          `To leave it to its other participants, delete ${name} first. To keep it, go on using ${name}.`,
+        ]
       : [];
   });
 }

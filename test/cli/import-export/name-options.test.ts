@@ -13,12 +13,13 @@ let scratch: ScratchFolder;
 let chat: Chat;
 let slack: string;
 let ann: ReturnType<Chat['createUser']>;
+let cat: typeof ann;
 beforeEach(() => {
   scratch = new ScratchFolder();
   chat = new Chat({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
   ann = chat.createUser('ann');
-  chat.createUser('cat');
+  cat = chat.createUser('cat');
   slack = scratch.unpacked('slack', slackWith());
 });
 
@@ -88,6 +89,25 @@ describe('--same', () => {
     expect((await plan(slack, { same: 'ann' })).duplicates).toHaveLength(1);
   });
 
+  it('says that a private conversation which the undo has kept stays with the duplicate', async () => {
+    const path = scratch.unpacked(
+      'direct',
+      slackWith({
+        'users.json': ['ann', 'cat'].map((name) => ({ id: name, team_id: 'T0001', name })),
+        'dms.json': [{ id: 'D9', members: ['ann', 'cat'] }],
+        'D9/2023-11-14.json': [{ type: 'message', user: 'ann', text: 'hi', ts: '1700000000.000100' }],
+      }),
+    );
+    await importInto(chat, path, { same: ['cat'] });
+    chat.advanceTime(1_000);
+    chat.do(cat, { kind: 'send', to: 'ann2', text: 'hello', wallTimeMs: Date.now() });
+    undo();
+
+    await expect(plan(path, { same: 'ann,cat' })).rejects.toThrow(
+      /which ann cannot get.\n.*delete ann2 first/,
+    );
+  });
+
   it('returns a username to its earlier holder', async () => {
     const exportWith = (email: string) =>
       mattermost(email, { type: 'user', user: { username: 'max', email } });
@@ -154,7 +174,9 @@ describe('a file from the converter for Rocket.Chat', () => {
   it('reports the open rooms of an earlier import, and removes nobody from them', async () => {
     await importInto(chat, converted(TEAM));
     const report = await dryRunIn(chat, converted());
-    expect(report).toMatch(/#salaries is open here, but may belong to a private team[^]*--restrict=/);
+    expect(report).toMatch(
+      /#salaries is open here, but may belong to a private team[^]*--restrict general,salaries/,
+    );
     expect(report).not.toContain('revokes');
     expect(await openRooms(converted(), { open: 'general' })).toEqual(['#general']);
   });
