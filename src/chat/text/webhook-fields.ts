@@ -21,7 +21,7 @@ export const isOff = (flag: unknown): boolean => flag === false || /^(?:0|false)
 const SETTING =
   /^(?:channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
 const CREDENTIAL =
-  /(?:token|secret|passw(?:or)?d|passphrase|pwd|credentials?|authorization|(?:api|access|auth|private|secret)[_-]?key)\]?$/i;
+  /(?:token|secret|passw(?:or)?d|passphrase|pwd|credentials?|authorization|(?:api|access|auth|private|secret)[_-]?key|(?:callback|response|hook)[_-]?url)\]?$/i;
 
 export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
 

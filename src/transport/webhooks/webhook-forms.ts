@@ -124,7 +124,8 @@ export function formFields(text: string, contentType: string): Form {
 
 /**
  * Parses `a=1&b=2`. Plain text may look like that too, as `load=5` does. So the text counts as a form only if
- * it has Slack's field `payload` or `text`, or a credential. Returns null otherwise.
+ * it has Slack's field `payload` or `text`, a credential, or a service's many encoded fields. Returns null
+ * otherwise.
  */
 function urlEncodedForm(text: string, contentType: string): Body | null {
   if (!FIELD.test(text)) return null;
@@ -133,12 +134,21 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
   const slackFields = /^text\/plain/i.test(contentType) ? ['payload'] : ['payload', 'text'];
   const isSlackForm = form.some(([name]) => slackFields.includes(hookKey(name))) && !isLogLineWithUrl(text);
   if (!isSlackForm) {
+    const isEncoded = ENCODED_FORM.test(text) && /%[\dA-F]{2}/i.test(text);
+    if (isEncoded && form.length >= MIN_SERVICE_FIELDS && form.length <= MAX_FIELDS)
+      return { kind: 'form', form };
+
     const hasCredential = isProperlyEncoded(text) && form.some(([name]) => isCredential(name));
     if (!hasCredential) return null;
   }
 
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
 }
+
+/** A form with so many fields and no `text` is a service's data, and not a script's title and body. */
+export const MIN_SERVICE_FIELDS = 3;
+/** Matches a text that has only the characters which an encoder leaves as they are. */
+const ENCODED_FORM = /^[\w%+&=.~*!'()[\]-]+$/;
 
 /** Matches whitespace, or an `&` that neither begins a field nor ends the text. */
 const UNENCODED_CHARACTER = /\s|&(?![^&=]{1,64}=|$)/;

@@ -16,7 +16,7 @@ import { emojiByName } from '../../chat/text/emoji-names.ts';
 import { LARGE_OBJECT_PARTS, MAX_JSON_PARTS } from '../../chat/text/slack/budget.ts';
 import { convertSlackMessages, withRoomForMarkup } from '../../chat/text/slack/convert.ts';
 import { NO_NAMES, type SlackNames, type Source } from '../../chat/text/slack/dialects.ts';
-import { inertText } from '../../chat/text/slack/summary.ts';
+import { inertText, isRelayed } from '../../chat/text/slack/summary.ts';
 import { truncateText } from '../../chat/text/split-text.ts';
 import {
   asText,
@@ -30,7 +30,7 @@ import { withJsonSpelling } from './repair-json-spelling.ts';
 import { withoutCredentials } from './remove-json-credentials.ts';
 import { withLongTsAsText } from './slack/slack-arguments.ts';
 import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
-import { type Body, type Form, type TextBody } from './webhook-forms.ts';
+import { MIN_SERVICE_FIELDS, type Body, type Form, type TextBody } from './webhook-forms.ts';
 import { hookKey, LIST_FIELDS, withHookKeys } from './webhook-keys.ts';
 
 /** The longest text of a post, as on Slack. The poster splits it into messages. */
@@ -169,6 +169,11 @@ function textInForm(form: Form): TextBody {
   const fields = form.filter(([name, value]) => mayPost(name) && value !== '');
   const text = fields.map(([, value]) => value).join('\n');
 
+  // A service's form is summarized like its JSON, because `1` or `Pass` says nothing without a name.
+  const data = dataInForm(form);
+  if (isRelayed(data) || (fields.length >= MIN_SERVICE_FIELDS && !('text' in data)))
+    return textInMessages([data]);
+
   // Among several fields, only `text` is the sender's own. Another may be the subject of a stranger's email.
   if (fields.length > 1 && fields.some(([name]) => name !== 'text'))
     return textInMessages(fields.map(fieldMessage));
@@ -177,10 +182,19 @@ function textInForm(form: Form): TextBody {
   return isSlack ? textInMessages([{ text }]) : textIn(text);
 }
 
-function fieldMessage([name, value]: Form[number]): Fields {
-  const text = LOOKS_LIKE_JSON.test(value) ? withoutCredentials(value) : value;
-  return name === 'text' ? { text } : literalMessage(text);
+/** The fields that a summary may show. The values of a repeated one are joined. */
+function dataInForm(form: Form): Fields {
+  const data = new Map<string, string>();
+  for (const [name, value] of form.filter(([it]) => it === 'type' || mayPost(it)))
+    data.set(name, (data.has(name) ? `${data.get(name)}, ` : '') + fieldText(value));
+  return Object.fromEntries(data);
 }
+
+const fieldText = (value: string): string =>
+  LOOKS_LIKE_JSON.test(value) ? withoutCredentials(value) : value;
+
+const fieldMessage = ([name, value]: Form[number]): Fields =>
+  name === 'text' ? { text: fieldText(value) } : literalMessage(fieldText(value));
 
 /** Extracts the text from a body that is JSON or plain text. */
 function textIn(text: string, type = ''): TextBody {

@@ -10,7 +10,7 @@ import type { Markup } from '../../../src/chat/text/inline-markup.ts';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { mentionsIn } from '../../../src/chat/text/mentions.ts';
 import { NO_NAMES } from '../../../src/chat/text/slack/dialects.ts';
-import type { Body } from '../../../src/transport/webhooks/webhook-forms.ts';
+import { decodeBody, type Body } from '../../../src/transport/webhooks/webhook-forms.ts';
 import { eventIn, postedText } from '../../../src/transport/webhooks/webhook-text.ts';
 
 function textOfBody(body: Body, event = ''): string {
@@ -71,6 +71,14 @@ const PAIRS: readonly Pair[] = [
   ['a card with a color', (color) => ({ embeds: [{ title: 'Build', color }] }), 0xff0000, 0x00ff00, 'embeds (🔴): Build'],
   ['a card with facts', (value) => ({ facts: [{ name: 'Status', value }] }), 'Red', 'Green', 'facts (Red): Status'],
   ['a status beside a text', (status) => ({ text: 'Backup', status }), 'failed', 'ok', 'status: failed'],
+  ['any outcome beside a text', (exit_code) => ({ text: 'Backup', exit_code }), 2, 0, 'exit_code: 2'],
+  ['a nested outcome beside a text', (status) => ({ text: 'Backup', job: { name: 'db', status } }),
+    'failed', 'ok', 'job (failed)'],
+  ["the color of Teams' card", (themeColor) => ({ text: 'Build', themeColor }), 'FF0000', '00FF00', '🔴'],
+  ["Azure's alert", (monitorCondition) => ({ essentials: { alertRule: 'CPU', monitorCondition } }),
+    'Fired', 'Resolved', 'essentials (monitorCondition=Fired): CPU'],
+  ["AppVeyor's build", (passed) => ({ eventData: { projectName: 'shop', passed } }),
+    false, true, 'eventData (not passed): shop'],
 ];
 
 describe('the outcome in other JSON', () => {
@@ -84,6 +92,17 @@ describe('the outcome in other JSON', () => {
     const event = eventIn({ 'x-event-key': 'pullrequest:unapproved' });
     expect(textOf({ pullrequest: { title: 'Fix' } }, event)).toBe('pullrequest:unapproved\npullrequest: Fix');
     expect(textOf({ text: 'Fix' }, event)).toBe('Fix');
+  });
+
+  it("is posted with its name for a service's form", async () => {
+    const form = 'type=sms&To=%2B1512&MessageStatus=undelivered&Body=Hi%0AMessageStatus%3A+sent&n=1&n=2';
+    expect(textOfBody(await decodeBody(Buffer.from(form), 'application/x-www-form-urlencoded'))).toBe(
+      'MessageStatus: undelivered\ntype: sms\nTo: +1512\nn: 1, 2\nBody:\n> Hi\n> MessageStatus: sent',
+    );
+  });
+
+  it("is not taken from Slack's hidden metadata", () => {
+    expect(textOf({ text: 'Hi', metadata: { event_payload: { status: 'failed' } } })).toBe('Hi');
   });
 
   it('precedes long texts and lists, which a limit cuts', () => {
@@ -104,8 +123,14 @@ describe('the outcome in other JSON', () => {
     expect(textOf({ builds })).toBe('builds (failed): c\nbuilds (success): 3');
   });
 
+  it('keeps the titles and links of those that passed, after the one that failed', () => {
+    const items = ['ok', 'ok', 'ok', 'failed'].map((status, at) => ({ title: `t${at}`, status }));
+    expect(textOf({ items })).toBe('items (failed): t3\nitems (ok): t0\nitems (ok): t1\nitems (ok): t2');
+  });
+
   it('comes without secrets and personal data', () => {
     const text = textOf({
+      callback_url: 'https://hub.example/hook/hush',
       monitor: { name: 'shop', status: 'down', url: 'https://ann:hush@shop.example', env: { STATE: 'hush' } },
       hook: { status: 'failed', url: 'https://chat.example/hooks/hush', secret: { status: 'hush' } },
       customer: {
@@ -175,6 +200,18 @@ describe("a stranger's text", () => {
         expectNoPowers(textOfBody({ kind: 'text', text: `{"id": 1, "title": "${subject}" ${body}` }));
       }),
     );
+  });
+
+  it('in the `text` of a relayed email or SMS mentions nobody, and has no markup', async () => {
+    await fc.assert(
+      fc.property(anyText, (text) => {
+        expectNoPowers(textOf({ From: '+15551234567', To: '+15557654321', Text: text }));
+        const form = Object.entries({ from: 'Eve <eve@evil.example>', to: 'ops', text });
+        expectNoPowers(textOfBody({ kind: 'form', form }));
+      }),
+    );
+    expect(textOf({ from: '4915112345', to: 'ops', text: 'Hi' })).toBe('from: 4915112345\nto: ops\ntext: Hi');
+    expect(textOf({ from: '1.2.0', to: '1.3.0', text: '@ann' })).toBe('@ann');
   });
 
   it('cannot build a mention from nested terminal codes where typed mentions are off', () => {

@@ -35,6 +35,9 @@ const NAME_FIELDS = ['name', 'tag_name', 'metric'];
 const PAGE_FIELDS = ['html_url', 'web_url', 'permalink', 'generatorURL', 'links.html.href', 'full_url'];
 /** These often lead to an API. */
 const URL_FIELDS = ['target_url', 'url', 'link', 'shortlink'];
+/** Matches `projectName`, `alert_rule` and the like, but not the name of a person. */
+const SUBJECT_FIELD =
+  /^(?:project|job|build|pipeline|service|alert|alarm|rule|check|monitor)_?(?:name|rule)$/i;
 /** What an outcome applies to. */
 const SCOPE_FIELDS = ['environment', 'ref', 'refname', 'branch', 'head_branch', 'description'];
 
@@ -50,6 +53,7 @@ const MAX_SHORT_LIST = 3;
 /** Returns the headlines in these fields of a body. Those with an outcome come first. */
 export function headlinesIn(body: Fields, names: readonly string[], budget: Budget): readonly Headline[] {
   const headlines: Headline[] = [];
+  const routine: Headline[] = [];
   const routineCounts = new Map<string, number>();
 
   // The search is breadth-first, so that details cannot use up the budget before the main objects are read.
@@ -61,10 +65,11 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
     const headline = headlineOf(nested, fields);
     const { name, outcomes, title, details } = headline;
 
-    // Forty jobs that passed would hide the one that failed, so they are only counted.
+    // Forty jobs that passed would hide the one that failed, so they come last. Mere names are only counted.
     if (nested.isInLongList && outcomes.length > 0 && outcomes.every(isRoutine)) {
       const key = `${name} (${outcomes.join(', ')})`;
-      routineCounts.set(key, (routineCounts.get(key) ?? 0) + 1);
+      if (titleOf(nested.item) !== '' || details !== '') routine.push(headline);
+      else routineCounts.set(key, (routineCounts.get(key) ?? 0) + 1);
       continue;
     }
 
@@ -77,10 +82,10 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
 
   for (const [name, count] of routineCounts)
     headlines.push({ name, outcomes: [], title: `${count}`, details: '' });
-  return headlines.sort((a, b) => Number(hasNews(b)) - Number(hasNews(a)));
+  return [...headlines.sort((a, b) => Number(hasNews(b)) - Number(hasNews(a))), ...routine];
 }
 
-const hasNews = ({ outcomes }: Headline): boolean => !outcomes.every(isUsual);
+export const hasNews = ({ outcomes }: Headline): boolean => !outcomes.every(isUsual);
 
 function childrenOf({ item, path, level, isDetail }: Nested, names: readonly string[]): Nested[] {
   const isList = Array.isArray(item);
@@ -133,8 +138,9 @@ function headlineOf({ item, path }: Nested, fields: readonly string[]): Headline
 
   // Many objects have a `name`, so it serves as a title only for one that has a page, an outcome or a place.
   const isNamed = page !== '' || outcomes.length > 0 || PLACE.test(ownName);
+  const nameFields = [...NAME_FIELDS, ...fields.filter((field) => SUBJECT_FIELD.test(field))];
   const subject =
-    (isNamed ? firstText(item, NAME_FIELDS) : '') || (link === '' ? '' : firstText(item, COMMENT_FIELDS));
+    (isNamed ? firstText(item, nameFields) : '') || (link === '' ? '' : firstText(item, COMMENT_FIELDS));
   const scope = outcomes.length > 0 ? SCOPE_FIELDS.map((field) => firstText(item, [field])) : [];
   const title = joined([subject, ...scope].filter((part) => !outcomes.includes(part)));
   return { name, outcomes, title, details: link };

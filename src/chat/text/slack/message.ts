@@ -10,7 +10,7 @@ import { exportedBody, liveBody, newMentionTest, type Body } from './body.ts';
 import { LARGE_OBJECT_PARTS, type Budget } from './budget.ts';
 import type { Dialect, SlackNames } from './dialects.ts';
 import { isBlock, isEllipsis, lineOf, literal, orElse, wordsOf, type Line, type Lines } from './spans.ts';
-import { outcomeLines, summaryLines } from './summary.ts';
+import { isRelayed, outcomeLines, summaryLines } from './summary.ts';
 import { TextReader } from './texts.ts';
 
 /** Mattermost's `props` with a layout whose texts are Markdown. */
@@ -56,11 +56,13 @@ export class SlackMessageReader {
   }
 
   *#usualLines(): Lines {
+    const isWebhook = this.#texts.reading.syntax === 'mixed';
+    if (isWebhook && isRelayed(this.#message)) return;
+
     const { body, trailer } = this.#body();
     yield* body;
     yield* this.#attachments(this.#message['attachments'], body);
-    if (body.length > 0 && this.#texts.reading.syntax === 'mixed')
-      yield* outcomeLines(this.#message, this.#texts);
+    if (isWebhook && body.length > 0) yield* outcomeLines(this.#message, this.#texts);
     yield* trailer;
   }
 

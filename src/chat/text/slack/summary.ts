@@ -6,15 +6,24 @@
  */
 
 import { truncateRoughly } from '../split-text.ts';
-import { asText, isObject, mayPost, withoutTerminalCodes, type Fields } from '../webhook-fields.ts';
+import {
+  asText,
+  colorMark,
+  isObject,
+  mayPost,
+  withoutTerminalCodes,
+  type Fields,
+} from '../webhook-fields.ts';
 import type { Budget } from './budget.ts';
-import { headlinesIn, titleOf } from './headlines.ts';
+import { hasNews, headlinesIn, titleOf } from './headlines.ts';
 import { outcomeOf } from './outcomes.ts';
 import type { Lines } from './spans.ts';
 import type { TextReader } from './texts.ts';
 
 /** The fields that hold the text of a Slack message. */
 const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
+/** Fields of Slack and Mattermost that are read elsewhere, or that are only for programs. */
+const CHAT_FIELDS = new Set([...MESSAGE_FIELDS, 'props', 'priority', 'metadata']);
 /** Slack's settings in which other services have their outcome, as in `"type": "charge.failed"`. */
 const OUTCOME_SETTINGS = ['type', 'color'];
 /** Alertmanager's fields that only programs need, or that repeat its alerts. */
@@ -22,6 +31,7 @@ const ALERT_GROUP_FIELDS = new Set(['version', 'groupKey', 'commonAnnotations'])
 
 const MAX_TITLE_LENGTH = 500;
 const MAX_OUTCOME_LENGTH = 100;
+const MAX_FIELDS_BESIDE_TEXT = 100;
 
 /** Yields the top-level fields, the nested objects, and then the long texts, which a limit may cut. */
 export function* summaryLines(body: Fields, texts: TextReader): Lines {
@@ -52,16 +62,38 @@ export function* summaryLines(body: Fields, texts: TextReader): Lines {
   }
 }
 
-/** Yields an outcome beside a `text`, as in `{"text": "Backup", "status": "failed"}`. */
+/**
+ * Yields the outcomes beside a `text`, as in `{"text": "Backup", "job": {"status": "failed"}}`. Titles and
+ * links are left out, because the sender may expect that only its text is posted.
+ */
 export function* outcomeLines(message: Fields, texts: TextReader): Lines {
-  for (const name of ['status', 'state', 'result', 'conclusion', 'outcome', 'success']) {
-    const text = truncateRoughly(fieldOf(name, message[name]).text, MAX_OUTCOME_LENGTH);
-    if (text !== '') yield* texts.label(inertLine(`${name}: ${text}`));
-  }
+  const names = Object.keys(message)
+    .slice(0, MAX_FIELDS_BESIDE_TEXT)
+    .filter((name) => name === 'type' || (!CHAT_FIELDS.has(name) && mayPost(name)));
+
+  const fields = names.map((name) => fieldOf(name, message[name])).filter(({ isOutcome }) => isOutcome);
+  const nested = headlinesIn(message, names, texts.budget).filter(hasNews);
+  const lines = new Set([
+    ...fields.map(({ name, text }) => `${name}: ${text}`),
+    ...nested.map(({ name, outcomes }) => `${name} (${outcomes.join(', ')})`),
+    // The cards of Microsoft Teams have a color instead.
+    colorMark(asText(message['themeColor'])),
+  ]);
+  for (const line of lines) yield* texts.label(inertLine(truncateRoughly(line, MAX_OUTCOME_LENGTH)));
+}
+
+/** Whether `text` is an email or an SMS that a service passes on, so that a stranger may have written it. */
+export function isRelayed(message: Fields): boolean {
+  const from = asText(message['from'] ?? message['From']);
+  const hasRecipient = 'to' in message || 'To' in message;
+  return hasRecipient && /@|^\+?\d{6,15}$/.test(from) && !Array.isArray(message['blocks']);
 }
 
 function postedNames(body: Fields, budget: Budget): readonly string[] {
-  const names = budget.keys(body).filter((name) => !MESSAGE_FIELDS.has(name) && mayPost(name));
+  // A field of a Slack message has been read already, unless it belongs to a relayed message or a form.
+  const isUnread = (name: string): boolean =>
+    !MESSAGE_FIELDS.has(name) || inertText(asText(body[name])).trim() !== '';
+  const names = budget.keys(body).filter((name) => isUnread(name) && mayPost(name));
 
   const firstAlert: unknown = Array.isArray(body['alerts']) ? body['alerts'][0] : undefined;
   const isAlertGroup = 'groupKey' in body && isObject(firstAlert) && titleOf(firstAlert) !== '';
