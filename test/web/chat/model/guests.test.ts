@@ -138,11 +138,15 @@ describe('warnings', () => {
     expect(guestWarning(ann, '#plans', ['gina'])).toBe('');
   });
 
-  it('say that an added guest will meet the other guests of the room', () => {
-    const warning = (guests: number): string =>
-      guestWarning(withRooms(ann, [{ ...PLANS, rank: 'operator', guests }]), '#plans', ['gina']);
-    expect(warning(1)).toMatch(/They will meet the room’s other guests\.$/);
-    expect(warning(0)).not.toContain('meet');
+  it('name the other guests whom an added guest will meet', () => {
+    const warning = (guests: Partial<typeof PLANS>): string =>
+      guestWarning(withRooms(ann, [{ ...PLANS, rank: 'operator', ...guests }]), '#plans', ['gina']);
+    expect(
+      warning({ guests: 1, invitedGuests: 3, guestNames: ['eve', 'gina', 'hal'], guestSignUps: 2 }),
+    ).toMatch(
+      /They will meet these guests: eve, hal \(invited\), 1 more guest,? and up to 2 guests who have a link\.$/,
+    );
+    expect(warning({ invitedGuests: 1, guestNames: ['gina'] })).not.toContain('meet');
   });
 
   it('say before leaving that a guest cannot rejoin, and that guests inherit no room', () => {
