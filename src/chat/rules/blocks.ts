@@ -3,14 +3,14 @@
 import { indexAbove } from '../state/containers/message-lists.ts';
 import { blocksOf, isBlocked, type Block } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
-// oxlint-disable-next-line no-restricted-imports -- `setBlock` checks `knows` itself
+// oxlint-disable-next-line no-restricted-imports -- `setBlock` checks `isPartner` itself
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { knows } from '../state/guests.ts';
+import { isPartner } from '../state/guests.ts';
 
 /**
  * Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null
@@ -34,7 +34,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   // A guest may no longer know a user whom they have blocked, and must still be able to lift that.
   const isKnown =
     person !== undefined &&
-    (knows(state, caller.index, person.index) || isBlocked(state, caller.index, person.index));
+    (isPartner(state, caller.index, person.index) || isBlocked(state, caller.index, person.index));
   if (!isKnown) return refuse('no-person', name);
   if (person.index === caller.index) return refuse('not-yourself', person.name);
 

@@ -83,17 +83,20 @@ export function findKnown(
 }
 
 /**
- * Like `findKnown`, but also finds a guest from whom the viewer was separated, if the two have a direct
- * conversation. Use it only to read that conversation, or to refuse writing in it.
+ * Like `knows`, but also holds for a guest from whom the account was separated, if the two have a direct
+ * conversation. Use it only to read that conversation, to refuse writing in it, or to block the other.
  */
+export const isPartner = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
+  knows(state, account, other) || state.conversations.pairOf(account, other) !== undefined;
+
+/** Like `findKnown`, but for `isPartner`. */
 export function findPartner(
   state: ChatState,
   viewer: AccountIndex,
   nameOrId: string,
 ): Readonly<Account> | undefined {
   const found = findAccount(state, nameOrId);
-  if (found === undefined || knows(state, viewer, found.index)) return found;
-  return state.conversations.pairOf(viewer, found.index) === undefined ? undefined : found;
+  return found !== undefined && isPartner(state, viewer, found.index) ? found : undefined;
 }
 
 /**

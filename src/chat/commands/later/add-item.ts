@@ -13,7 +13,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 import { findVisibleMessage } from '../messages/visible-message.ts';
 import { startTimer, storeItem } from './store-item.ts';
 import { parseWhen, timing } from './timing.ts';
-import { findKnown } from '../../state/guests.ts';
+import { findPartner } from '../../state/guests.ts';
 
 /** Saves a message, unless Later has it. Only its ID is stored, so the item outlives no access to it. */
 export const save = defineCommand('save', {
@@ -127,6 +127,6 @@ function findTarget(state: ChatState, caller: Readonly<Account>, to: string): Po
     return isRefusal(room) ? room : { kind: 'room', room: room.index, name: room.name };
   }
 
-  const user = findKnown(state, caller.index, to);
+  const user = findPartner(state, caller.index, to);
   return user === undefined ? refuse('no-person', to) : { kind: 'user', user: user.index, name: user.name };
 }

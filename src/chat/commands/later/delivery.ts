@@ -12,7 +12,7 @@ import type { Account } from '../../state/records.ts';
 import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import { webhookShareOf } from '../../state/shares.ts';
 import { NOT_A_REPLY, sendDirect, sendToRoom } from '../messages/send.ts';
-import { knows } from '../../state/guests.ts';
+import { isPartner } from '../../state/guests.ts';
 
 /** Sign-up refuses names that end like those of IRC's services, so this one is nearly always free. */
 export const BUILT_IN_NAME = 'RemindServ';
@@ -53,7 +53,7 @@ export function sendAsAuthor(
   if (target.kind === 'user') {
     const recipient = state.accounts.get(target.user);
     if (recipient === undefined) return refuse('no-person', target.name);
-    if (!knows(state, author.index, recipient.index)) return refuse('no-conversation', target.name);
+    if (!isPartner(state, author.index, recipient.index)) return refuse('no-conversation', target.name);
     return readingOnlySeen(state, NO_MESSAGE, sendDirect(state, author, recipient, NOT_A_REPLY, text));
   }
 
