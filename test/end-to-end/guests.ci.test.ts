@@ -157,6 +157,20 @@ it('doctor names the settings that weaken the limits, until they are changed', a
   expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
 });
 
+it('doctor names the guests of a welcome room, unless it is private, and new members skip it', async () => {
+  const ann = await logIn('ann');
+  await must(ann, 'create|#lobby');
+  await conclave(cluster, 'rooms', 'welcome', '#lobby');
+  await must(ann, 'add|#lobby|gus', 'invite|#lobby|rita');
+  expect(await conclave.report(cluster, 'doctor')).toContain(
+    'Every new member joins #lobby, and meets its guests: gus and rita (invited).',
+  );
+
+  await must(ann, 'room|#lobby|entry|invited');
+  expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
+  await must(ann, 'rank|#lobby|rita|none', 'remove|#lobby|gus');
+});
+
 it("a guest's file opens in the room, but not for the guest once deactivated", async () => {
   const [gus, ann] = [await logIn('gus'), await logIn('ann')];
   const ticket = new URL((await gus.command('upload|5')).text).search;
@@ -183,7 +197,7 @@ it('make-guest prints the rooms that remain, with their other guests and new own
 
   const reply = await conclave(cluster, 'users', 'make-guest', 'eve');
   expect(reply).toContain('webhooks create own build');
-  expect(reply).toContain('  #acme, with 1 other guest\n  #own\n#own has no owner now.');
+  expect(reply).toContain('  #acme, with other guests: gus\n  #own\n#own has no owner now.');
   expect(reply).toContain('Revoked invitation 3, whose code this user has.');
   expect(await conclave(cluster, 'users', 'make-member', 'eve')).toContain('eve is a member');
 });

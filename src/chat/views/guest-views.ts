@@ -26,6 +26,7 @@ export function guestFieldsOf(state: ChatState, room: Readonly<Room>): GuestFiel
 interface GuestRoom extends GuestFields {
   readonly name: string;
   readonly shows: Room['shows'];
+  /** Whether new members join it. They skip a private welcome room. */
   readonly isWelcome: boolean;
 }
 
@@ -53,13 +54,15 @@ export class GuestViews {
     return {
       name: room.name,
       shows: room.shows,
-      isWelcome: isWelcomeRoom(state, room),
+      isWelcome: room.entry === 'open' && isWelcomeRoom(state, room),
       ...guestFieldsOf(state, room),
     };
   }
 
   get welcomeRooms(): readonly GuestRoom[] {
-    return welcomeRooms(this.#state).flatMap((name) => this.room(name) ?? []);
+    return welcomeRooms(this.#state)
+      .flatMap((name) => this.room(name) ?? [])
+      .filter(({ isWelcome }) => isWelcome);
   }
 
   /** The name of the room of a guest's invitation; null if the room is gone, and undefined for a member's. */

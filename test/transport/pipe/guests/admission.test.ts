@@ -64,6 +64,10 @@ describe('a welcome room', () => {
 
     expect(chat.rita.ask('join|#general')).toBe('welcome-room');
     expect(chat.device().ask(`register|${CODE}|hal|secret`)).toBe('no-invitation');
+
+    // New members skip a private room, so `doctor` names its guests only once it is open.
+    expect(chat.machine.people().guests.welcomeRooms).toEqual([]);
+    chat.ann.must('room|#general|entry|open');
     expect(chat.machine.people().guests.welcomeRooms).toMatchObject([
       { name: '#general', guestNames: ['gus', 'rita'] },
     ]);
