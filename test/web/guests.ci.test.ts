@@ -91,6 +91,26 @@ describe('guests (needs Chromium)', () => {
     chat.expectNoFaults(ben);
   });
 
+  it('names the present and invited guests before it adds another', async () => {
+    for (const room of ['#umbrella', '#hooli']) await chat.createRoom(room);
+    await chat.createGuest('uma', '#umbrella');
+    for (const name of ['hank', 'holly']) await chat.createGuest(name, '#hooli');
+    await chat.accounts.ask('mia', 'invite|#umbrella|holly');
+    const members = async (): Promise<string> => (await chat.accounts.ask('ben', 'members|#umbrella')).join();
+
+    const mia = await chat.signIn('mia');
+    await mia.openConversation('#umbrella');
+    await mia.page.locator('.member-count').click();
+    await typeInto(mia.page.getByLabel('Add people, separated by commas'), 'hank');
+    await mia.page.keyboard.press('Enter');
+    await mia.page.getByText('They will meet these guests: uma and holly (invited).').waitFor();
+    expect(await members()).not.toContain('hank');
+
+    await mia.page.keyboard.press('Enter');
+    await expect.poll(members).toContain('hank');
+    chat.expectNoFaults(mia);
+  });
+
   it('previews and sends a forward of a forward without the names of the first', async () => {
     for (const room of ['#globex', '#initech']) await chat.createRoom(room);
     await chat.createGuest('hal', '#globex');

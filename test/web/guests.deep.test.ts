@@ -268,7 +268,7 @@ describe("a guest's page (needs Chromium)", () => {
     await typeInto(page.locator('.search input'), '');
 
     await gabe.openConversation('#strategy');
-    await see(gabe, '#strategy does not exist');
+    await see(gabe, '#strategy is not among your rooms or the people in them.');
     expect(await page.locator('.join-prompt button').count()).toBe(0);
     await gabe.openConversation('ben');
     await gabe.send('a direct word');
@@ -376,7 +376,7 @@ describe("a guest's page (needs Chromium)", () => {
     await chat.operator('POST', '/people/finn/guest');
     await finn.page.getByLabel('Password').waitFor();
     await submitSignIn(finn);
-    await see(finn, '#strategy does not exist');
+    await see(finn, '#strategy is not among your rooms or the people in them.');
     expect(await finn.page.locator('body').textContent()).not.toMatch(/secret plan|sam\b/);
     await button(finn, 'All people').click();
     await listed(finn).toEqual(['ben', 'mia']);

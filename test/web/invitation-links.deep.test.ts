@@ -43,7 +43,7 @@ describe('an invitation link (needs Chromium)', () => {
     await mia.page.getByRole('tab', { name: 'Invitations' }).click();
     await button(mia, 'Invite a guest').click();
     await mia.page.getByLabel('The guest’s room').selectOption('#acme');
-    await see(mia, 'They will meet the room’s other guests.');
+    await see(mia, 'They will meet these guests: carla.');
     await typeInto(mia.page.getByLabel('Who is it for?'), 'the auditor');
     await button(mia, 'Invite').click();
     const box = (hasText: string): Locator => mia.page.locator('.new-address', { hasText });
