@@ -70,7 +70,9 @@ const NEXT_PAGE: Partial<Record<QueryKind, NextPage>> = {
 /** Returns the request for the page after this reply to a program, or null after the last page. */
 export function nextPage(line: string, reply: readonly string[]): string | null {
   // A reply to a program has the tag `#q` and a status before each line. Its last line may be `more|CURSOR`.
-  const untagged = reply.map((it) => it.replace(/^#q\|[^|]+\|/, ''));
+  // Pushed lines, such as the one about a login, may surround it.
+  const tagged = reply.filter((it) => it.startsWith('#q|'));
+  const untagged = tagged.length === 0 ? reply : tagged.map((it) => it.replace(/^#q\|[^|]+\|/, ''));
   const [word, cursor = ''] = untagged.at(-1)?.split('|') ?? [];
   if (word !== 'more') return null;
   const next = NEXT_PAGE[queryKindOf(line)];
