@@ -32,7 +32,7 @@ export interface Room {
   readonly guestSignUps?: number;
   /** The first 20 guests: members, and then invited ones. Only the owner and room operators get them. */
   readonly guestNames?: readonly string[];
-  /** Set for the owner and room operators if every new member joins the room. */
+  /** Set for the owner and room operators of a welcome room, which new members join unless it is private. */
   readonly isWelcome?: true;
   /**
    * The account's basic role in the room. It is `member` for a room operator, and `none` for a banned

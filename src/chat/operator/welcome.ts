@@ -1,8 +1,7 @@
 import { refuse } from '../rules/command.ts';
+import { refuseAsWelcomeRoom } from '../rules/guests.ts';
 import { findRoom } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
-import type { ChatState } from '../state/chat-state.ts';
-import { guestAudienceOf, isWelcomeRoom } from '../state/guest-audience.ts';
 import { MAX_WELCOME_ROOMS, WELCOME } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { defineOperatorCommand, type Parameter } from './operator-command.ts';
@@ -16,16 +15,6 @@ const roomsParameter: Parameter<string> = {
 
 const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter((it) => it !== '');
 
-/** A room that is a welcome room already may stay one, so that an operator can change the others. */
-function wouldExposeNewMembers(state: ChatState, name: string): boolean {
-  const room = findRoom(state, name);
-  if (state.rules < VERSION_WITH.guestFreeWelcome || room === null || isWelcomeRoom(state, room))
-    return false;
-
-  const { present, invited, signUps } = guestAudienceOf(state, room);
-  return present.length + invited.length + signUps > 0;
-}
-
 /** Sets the rooms that new accounts join. */
 export const welcome = defineOperatorCommand('welcome', {
   sinceVersion: VERSION_WITH.welcomeRooms,
@@ -36,8 +25,10 @@ export const welcome = defineOperatorCommand('welcome', {
     if (invalidName !== undefined || names.length > MAX_WELCOME_ROOMS)
       return refuse('no-such-rooms', rooms, MAX_WELCOME_ROOMS);
 
-    const withGuests = names.find((it) => wouldExposeNewMembers(state, it));
-    if (withGuests !== undefined) return refuse('room-has-guests', withGuests);
+    for (const room of names.flatMap((it) => findRoom(state, it) ?? [])) {
+      const refusal = refuseAsWelcomeRoom(state, room);
+      if (refusal !== null) return refusal;
+    }
 
     const value = names.join(' ');
     const changes = [{ kind: 'setSetting' as const, setting: { name: WELCOME, value } }];

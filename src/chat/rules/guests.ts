@@ -3,7 +3,7 @@
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isBlocked, isOperatorOf, memberOf, type Room } from '../state/conversation.ts';
-import { isWelcomeRoom } from '../state/guest-audience.ts';
+import { guestAudienceOf, isWelcomeRoom } from '../state/guest-audience.ts';
 import { areSeparated, guestCountIn, isGuest } from '../state/guests.ts';
 import type { Account } from '../state/records.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -29,6 +29,14 @@ export const refuseIfWelcomeRoom = (state: ChatState, room: Readonly<Room>): Dec
   state.rules >= VERSION_WITH.guestFreeWelcome && isWelcomeRoom(state, room)
     ? refuse('welcome-room', room.name)
     : null;
+
+/** The refusal if the room cannot become a welcome room. One that is already may stay so. */
+export function refuseAsWelcomeRoom(state: ChatState, room: Readonly<Room>): Decision<never> | null {
+  if (state.rules < VERSION_WITH.guestFreeWelcome || isWelcomeRoom(state, room)) return null;
+
+  const { present, invited, signUps } = guestAudienceOf(state, room);
+  return present.length + invited.length + signUps > 0 ? refuse('room-has-guests', room.name) : null;
+}
 
 /**
  * The refusal if the sender may not write to the recipient directly; null if they may. A separation comes

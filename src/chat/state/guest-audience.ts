@@ -7,7 +7,7 @@ import { memberOf, membershipIn, type Room } from './conversation.ts';
 import { guestsWithEntryIn, isGuest } from './guests.ts';
 import { welcomeRooms } from './settings-and-hooks.ts';
 
-/** Whether every new member joins the room. */
+/** Whether new members join the room. They skip it while it is private. */
 export const isWelcomeRoom = (state: ChatState, room: Readonly<Room>): boolean =>
   welcomeRooms(state).some((name) => state.conversations.findRoom(name) === room.index);
 

@@ -48,6 +48,10 @@ export function describeOtherGuests({ present, invited, unnamed, signUps }: Othe
   ]);
 }
 
+/** The names of the guests who are members. Empty unless the user has got all of them. */
+export const allGuestNames = ({ guests = 0, guestNames = [] }: GuestFields): string =>
+  guestNames.length < guests ? '' : joinWithAnd(guestNames.slice(0, guests));
+
 /** Names the guests who are expected, or counts them if the user gets no names. Empty if there are none. */
 export function describeExpectedGuests(room: GuestFields, maxNames = MAX_GUEST_NAMES): string {
   const { invitedGuests = 0, guestSignUps: signUps = 0 } = room;

@@ -363,10 +363,13 @@ export const REFUSALS = {
     'denied',
     'you and {subject} no longer share a room, so you cannot write to each other',
   ],
-  'welcome-room': ['denied', 'every new member joins {subject}, so it takes no guests: choose another room'],
+  'welcome-room': [
+    'denied',
+    '{subject} is a welcome room for new members, and takes no guests: choose another room',
+  ],
   'room-has-guests': [
     'denied',
-    '{subject} has guests, or open invitations for guests, so new members must not join it by default',
+    '{subject} has or expects guests, so it cannot become a welcome room for new members',
   ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 

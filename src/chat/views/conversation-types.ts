@@ -116,7 +116,7 @@ export interface RoomSummary extends GuestFields {
   readonly members: number;
   /** How many of the members are webhooks' bots. Set only if there are any. */
   readonly hooks?: number | undefined;
-  /** Set for the owner and operators of a welcome room, which every new member joins. */
+  /** Set for the owner and operators of a welcome room. */
   readonly isWelcome?: true | undefined;
   readonly topic: string;
   /** The caller's membership in the room. */

@@ -1,4 +1,4 @@
-import { describeExpectedGuests } from '../text/other-guests.ts';
+import { allGuestNames, describeExpectedGuests } from '../text/other-guests.ts';
 import { NO_MESSAGE } from '../ids.ts';
 import type {
   ChatSummary,
@@ -236,6 +236,8 @@ function roomLineForPerson(room: RoomSummary): string {
 
   let words = `${kindText}, ${members} in it`;
   if (room.guests !== undefined) words += ` with ${room.guests} ${room.guests === 1 ? 'guest' : 'guests'}`;
+  const names = allGuestNames(room);
+  if (names !== '') words += ` (${names})`;
   const expected = describeExpectedGuests(room);
   if (expected !== '') words += `, expects guests (${expected})`;
   words += rank === null ? OWN_ROLE[role] : OWN_RANK[rank];

@@ -1,4 +1,4 @@
-import { describeExpectedGuests, type GuestFields } from '../../chat/text/other-guests.ts';
+import { allGuestNames, describeExpectedGuests, type GuestFields } from '../../chat/text/other-guests.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { parseFileText, plainFileText, shownMessage } from '../../chat/text/file-address.ts';
 import { formerNameIn } from '../../chat/text/former-author.ts';
@@ -167,9 +167,12 @@ const formatGuestCount = (guests: number): string => `${guests} ${guests === 1 ?
 
 /** Formats the line that reports a room's present and expected guests. Empty if it has neither. */
 export function formatGuestNotice(name: string, room: GuestFields): string {
+  const { guests } = room;
+  const names = allGuestNames(room);
+  const who = names === '' ? '; /members shows who' : `: ${names}`;
   const expected = describeExpectedGuests(room);
   const facts = [
-    ...(room.guests === undefined ? [] : [`has ${formatGuestCount(room.guests)}; /members shows who`]),
+    ...(guests === undefined ? [] : [`has ${formatGuestCount(guests)}${who}`]),
     ...(expected === '' ? [] : [`expects guests: ${expected}`]),
   ];
   return facts.map((it) => `${name} ${it}`).join('\n');

@@ -77,6 +77,12 @@ describe("a member's terminal", () => {
     ]);
   });
 
+  it('names the guests of an opened room to a moderator, who can admit more', async () => {
+    const ann = await loggedIn('ann', 'ann> ');
+    await ann.type('/to #acme', '#acme has');
+    expect(ann.screen()).toContain('#acme has 1 guest: gus');
+  });
+
   it('reports when a member of the open room is made a guest, and a member again', async () => {
     const terminal = await loggedIn('ann', 'ann> ');
     await terminal.type('/to #staff', 'ann → #staff');

@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import type { Caller } from '../access/guarded-chat.ts';
@@ -7,6 +8,16 @@ import { CODE, ChatWithGuests, namesOf, pushedDuring, rowsOf } from './chat-with
 const roomFor = (caller: Caller, name: string) => readRoom(rowsOf(caller, `rooms|${name}`)[0]!);
 const linkTo = (guestRoom: string, uses = 1) =>
   ({ kind: 'invite', key: `key of ${guestRoom} ${uses}`, uses, forMs: 1e9, note: '', guestRoom }) as const;
+
+/** A chat under version 12, which a test can switch to the next. */
+function chatBeforeSwitch(): ChatWithGuests {
+  const firstSwitch = vi.spyOn(ChatMachine.prototype, 'behaviourChanged');
+  firstSwitch.mockImplementationOnce(function (this: ChatMachine) {
+    firstSwitch.mockRestore();
+    this.behaviourChanged(12);
+  });
+  return new ChatWithGuests(NEXT);
+}
 
 describe.each([12, NEXT])('admitting a guest under version %i', (version) => {
   it('names the present and invited guests, and counts the open links', () => {
@@ -43,6 +54,22 @@ describe.each([12, NEXT])('admitting a guest under version %i', (version) => {
   });
 });
 
+describe('a guest who returned to a group conversation under version 12', () => {
+  it('no longer reads the lines of their absence after the switch, unlike a guest who never left', () => {
+    const chat = chatBeforeSwitch();
+    const { ann, ben, gus, rita } = chat;
+    ann.must('add|#acme|rita');
+    const [group] = /#[\w-]+~\d+/.exec(ben.must('talk|gus,rita').reply)!;
+    gus.must(`leave|${group}`);
+    ben.must(`3|${group}|our floor price`, 'talk|gus,rita');
+    const readers = () => [gus, rita].map((it) => it.must(`history|${group}`).reply.includes('floor price'));
+
+    expect(readers()).toEqual([true, true]);
+    chat.machine.behaviourChanged(NEXT);
+    expect(readers()).toEqual([false, true]);
+  });
+});
+
 describe('a welcome room', () => {
   it('takes no guest by addition, invitation or link', () => {
     const chat = new ChatWithGuests(NEXT);
@@ -57,10 +84,20 @@ describe('a welcome room', () => {
     }
   });
 
-  it('takes no guest who was invited before the room got its name', () => {
+  it('cannot lend its name to a room with guests', () => {
     const chat = new ChatWithGuests(NEXT);
+    chat.ann.must('room|#general|name|#old', 'room|#old|name|#older');
+
+    for (const line of ['room|#acme|name|#General', 'room|#acme|display|general'])
+      expect(chat.ann.ask(line), line).toBe('room-has-guests');
+    expect(chat.ann.ask('room|#older|name|#general')).toBe('ok');
+  });
+
+  it('takes no guest who was invited under version 12', () => {
+    const chat = chatBeforeSwitch();
     chat.ann.must('invite|#acme|rita', `admin|invite-guest|${CODE}|#acme`);
     chat.ann.must('room|#general|name|#old', 'room|#old|name|#older', 'room|#acme|name|#general');
+    chat.machine.behaviourChanged(NEXT);
 
     expect(chat.rita.ask('join|#general')).toBe('welcome-room');
     expect(chat.device().ask(`register|${CODE}|hal|secret`)).toBe('no-invitation');
