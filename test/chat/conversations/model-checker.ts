@@ -120,12 +120,13 @@ export class ModelChecker {
           .sort(),
       );
 
-      // Its list of rooms, and the members of every room, which only members may see.
+      // Its list of rooms, and the members of every room, which only members may see. The model does not
+      // know which are welcome rooms.
       const rooms = roomsFor(state, conversations, index);
       expectEqual(
         blocking(views)
           .rooms(account)
-          .map((room) => ({ ...room, talk: room.talk })),
+          .map((room) => ({ ...room, talk: room.talk, isWelcome: undefined })),
         rooms.toSorted(byName),
       );
       for (const room of conversations.rooms) {
