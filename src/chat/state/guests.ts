@@ -59,18 +59,18 @@ export function areSeparated(state: ChatState, account: AccountIndex, other: Acc
 /**
  * Whether the member reads a group conversation only from their last join on. Any participant can bring a
  * guest back, so the guest must not read what was written meanwhile. An imported member has joined before
- * `shownFrom`, and was never absent.
+ * `shownFrom`, and was never absent. A later import moves `shownFrom`, and so sets `readsFrom` to the join.
  */
 export const readsOnlySinceJoin = (
   state: ChatState,
   room: Readonly<Room>,
   account: AccountIndex,
-  { since }: Member,
+  { since, readsFrom }: Member,
 ): boolean =>
   room.groupAccounts !== null &&
   state.rules >= VERSION_WITH.separatedGuests &&
   isGuest(state, account) &&
-  since >= room.shownFrom;
+  (since >= room.shownFrom || readsFrom === since);
 
 /** The account with this name or ID. For a guest, it is undefined unless `knows` holds. */
 export function findKnown(
