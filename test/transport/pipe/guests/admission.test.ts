@@ -32,6 +32,12 @@ describe.each([12, NEXT])('admitting a guest under version %i', (version) => {
     expect(ann.must(`admin|invite-guest|${CODE}|#acme`).reply).toContain(
       others.replace(' and', ', hal (invited) and'),
     );
+
+    // A link that has expired no longer counts.
+    chat.operate({ ...linkTo('#acme', 5), forMs: 1_000 });
+    expect(roomFor(ann, '#acme').guestSignUps).toBe(8);
+    chat.wait(2_000);
+    expect(roomFor(ann.must('3|#acme|later'), '#acme').guestSignUps).toBe(3);
   });
 
   it('tells members of expected guests at once, moderators their names, and guests neither', () => {

@@ -1,7 +1,7 @@
 /*
  * Two rival guests have two rooms each. The moderator ann admits and removes them at random, and the member
  * ben reopens group conversations and forwards messages. A model follows who is where, and after each step
- * the guests ask for all that they can.
+ * the guests ask for all that they can. Version 12 separates nobody, and must stay so.
  */
 
 import * as fc from 'fast-check';
@@ -44,7 +44,7 @@ interface Message {
 }
 
 class Rivals {
-  readonly chat = new ChatWithGuests(NEXT);
+  readonly chat: ChatWithGuests;
   /** The members of each room and group conversation. */
   readonly members = new Map<string, Set<Name>>();
   readonly invited = new Map(ROOMS.map((room) => [room, new Set<Guest>()]));
@@ -53,9 +53,13 @@ class Rivals {
   readonly secrets = { gus: [] as string[], rita: [] as string[] };
   readonly #dice: Dice;
   readonly #reached: Set<string>;
+  readonly #separatesGuests: boolean;
   #words = 0;
+  #haveDirectConversation = false;
 
-  constructor(seed: number, reached: Set<string>) {
+  constructor(version: number, seed: number, reached: Set<string>) {
+    this.chat = new ChatWithGuests(version);
+    this.#separatesGuests = version > 12;
     this.#dice = new Dice(seed);
     this.#reached = reached;
 
@@ -74,8 +78,12 @@ class Rivals {
     return ROOMS.filter((room) => names.every((name) => this.members.get(room)!.has(name)));
   }
 
+  /** Under version 12, any common conversation lets the two know each other. */
   get areSeparated(): boolean {
-    return this.roomsOf(...GUESTS).length === 0;
+    if (this.#separatesGuests) return this.roomsOf(...GUESTS).length === 0;
+
+    const ofRita = this.#conversationsOf('rita');
+    return !this.#haveDirectConversation && !this.#conversationsOf('gus').some((it) => ofRita.includes(it));
   }
 
   step(): void {
@@ -146,6 +154,13 @@ class Rivals {
   talk(): void {
     const people = this.#dice.among(GROUPS)!;
     const { ben } = this.chat;
+    const topics = () =>
+      new Map(
+        rowsOf(ben, 'rooms')
+          .map(readRoom)
+          .map(({ name, topic }) => [name, topic]),
+      );
+    const topicsBefore = topics();
     if (ben.ask(`talk|${people.join(',')}`) !== 'ok') {
       expect(this.roomsOf(...people), ben.reply).toEqual([]);
       return;
@@ -155,9 +170,12 @@ class Rivals {
     const [group] = /#[\w-]+~\d+/.exec(ben.reply)!;
     const before = this.members.get(group);
     if (before?.size !== people.length) expect(this.roomsOf(...people)).not.toEqual([]);
-    if (before !== undefined && people.some((it) => isGuest(it) && !before.has(it)))
-      this.#reached.add('return');
     this.members.set(group, new Set(people));
+    if (before === undefined) return;
+
+    const hasReturn = people.some((it) => isGuest(it) && !before.has(it));
+    if (hasReturn) this.#reached.add('return');
+    expect(topics().get(group)).toBe(hasReturn && this.#separatesGuests ? '' : topicsBefore.get(group));
   }
 
   leaveGroup(): void {
@@ -217,8 +235,9 @@ class Rivals {
         });
     }
 
+    if (reachesRival && isDirect && !isRefused) this.#haveDirectConversation = true;
     for (const guest of GUESTS.filter((it) => it !== from)) {
-      const isAbsent = isGroup(to) && !this.members.get(to)!.has(guest);
+      const isAbsent = this.#separatesGuests && isGroup(to) && !this.members.get(to)!.has(guest);
       if (isAbsent || isRefused) this.secrets[guest].push(word);
     }
   }
@@ -306,20 +325,27 @@ class Rivals {
   }
 }
 
+/** Returns the situations that the runs have reached. */
+async function playRuns(version: number, numRuns: number): Promise<ReadonlySet<string>> {
+  const reached = new Set<string>();
+  const play = (seed: number): void => {
+    const rivals = new Rivals(version, seed, reached);
+    for (let step = 0; step < STEPS; step += 1) {
+      if (step % STEPS_PER_DEVICE === 0) rivals.changeDevices();
+      rivals.step();
+    }
+  };
+  await fc.assert(fc.property(fc.noShrink(fc.noBias(fc.nat())), play), { seed: SEED, numRuns });
+  return reached;
+}
+
 describe('two rival guests with a careless member between them', () => {
+  it('know each other through any common conversation under version 12', async () => {
+    expect(await playRuns(12, randomRuns(72))).toContain('return');
+  });
+
   it('read only what was written for them, and know each other only while they share a room', async () => {
-    const reached = new Set<string>();
-    const play = (seed: number): void => {
-      const rivals = new Rivals(seed, reached);
-      for (let step = 0; step < STEPS; step += 1) {
-        if (step % STEPS_PER_DEVICE === 0) rivals.changeDevices();
-        rivals.step();
-      }
-    };
-    await fc.assert(fc.property(fc.noShrink(fc.noBias(fc.nat())), play), {
-      seed: SEED,
-      numRuns: randomRuns(360),
-    });
+    const reached = await playRuns(NEXT, randomRuns(360));
 
     const refusals = [
       '3',
