@@ -79,7 +79,7 @@ class ImportedGroup {
 
   reopen(): void {
     this.chat.ben.must('talk|gus,rita');
-    for (const guest of GUESTS) this.readable.getOrInsert(guest, []);
+    for (const guest of GUESTS) if (!this.readable.has(guest)) this.readable.set(guest, []);
   }
 }
 
