@@ -1,4 +1,6 @@
 import { availableParallelism, loadavg } from 'node:os';
+import process from 'node:process';
+import { clearInterval, setInterval } from 'node:timers';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /** Far longer than any step takes on an idle machine, so a wait this long is a hang. */
@@ -14,6 +16,9 @@ const GROWTH = 1.25;
 /** Scales the timeout by the system load, because everything is slower when processes compete for cores. */
 const timeoutMs = (): number => TIMEOUT_MS * Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
 
+/** Fake timers stop the global `performance` and `setInterval`, but not this clock or imported timers. */
+const realMs = (): number => 1_000 * process.uptime();
+
 type NotYet = undefined | null | false;
 
 /**
@@ -24,24 +29,24 @@ export async function until<Found>(
   what: string,
   probe: () => Promise<Found | NotYet> | Found | NotYet,
 ): Promise<Found> {
-  const began = performance.now();
+  const began = realMs();
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LONGEST_PAUSE_MS, GROWTH * pauseMs)) {
     // A probe has its own deadline, because one that connects to a dying node may never get a reply.
     const result = probe();
     const found = await (result instanceof Promise ? within(what, result) : result);
     if (found !== undefined && found !== null && found !== false) return found;
-    if (performance.now() - began > timeoutMs()) throw new Error(`timed out waiting until ${what}`);
+    if (realMs() - began > timeoutMs()) throw new Error(`timed out waiting until ${what}`);
     await pause(pauseMs);
   }
 }
 
 /** Resolves with the promise's value, or rejects after the timeout with an error that names `what`. */
 export async function within<Value>(what: string, promise: Promise<Value>): Promise<Value> {
-  const began = performance.now();
+  const began = realMs();
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<never>((_resolve, reject) => {
     timer = setInterval(() => {
-      if (performance.now() - began > timeoutMs()) reject(new Error(`timed out waiting until ${what}`));
+      if (realMs() - began > timeoutMs()) reject(new Error(`timed out waiting until ${what}`));
     }, 1_000);
   });
   try {

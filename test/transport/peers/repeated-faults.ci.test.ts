@@ -204,12 +204,6 @@ async function comeToRest(world: World): Promise<void> {
   expect(n1.calls.filter((call) => call.startsWith('received'))).toEqual(n1.texts);
 }
 
-/** The timeout of `until` never runs out here, because it reads the clock that stands still. */
-async function unlessHanging<Value>(work: Promise<Value>): Promise<Value> {
-  const timedOut = once(AbortSignal.timeout(120_000), 'abort');
-  return Promise.race([work, timedOut.then(() => Promise.reject(new Error('timed out')))]);
-}
-
 /** A sequence in which each name follows each name, itself included. */
 const allPairsOf = (names: string[]): string[] => [
   ...names.flatMap((first, at) => [first, ...names.slice(at + 1).flatMap((second) => [first, second])]),
@@ -221,8 +215,8 @@ describe('the links to two peers', () => {
     ['with plaintext or a secret', [{ kind: 'plain' } as const, secret()], []],
     ['with their second secret', [secret(), secret()], [secret()]],
   ])('report and survive each fault, whichever came before, %s', async (_, shared, unknown) => {
-    const world = await unlessHanging(linked(shared, unknown));
-    await unlessHanging(comeToRest(world));
+    const world = await linked(shared, unknown);
+    await comeToRest(world);
 
     let previous = 'the start';
     for (const name of allPairsOf(Object.keys(EPISODES))) {
@@ -230,8 +224,8 @@ describe('the links to two peers', () => {
       for (const { proxy } of world.peers) proxy.recorded.length = 0;
 
       try {
-        const expected = await unlessHanging(EPISODES[name]!(world));
-        await unlessHanging(comeToRest(world));
+        const expected = await EPISODES[name]!(world);
+        await comeToRest(world);
         expect(world.peers.map(({ reports }) => reports())).toEqual([expected, expected]);
       } catch (cause) {
         throw new Error(`${name}, after ${previous}: ${String(cause)}`, { cause });
