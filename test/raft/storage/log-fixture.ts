@@ -182,10 +182,16 @@ export class LogFixture {
         ? last - random.below(Math.min(this.#entries.length, 4))
         : null;
     const first = cut ?? last + 1;
-    const inTerm: Term = hardState?.term ?? current;
-    const entries = Array.from({ length: random.below(4) }, (_, i) =>
-      entryOf(first + i, inTerm, randomPayload(random, maxPayload)),
-    );
+
+    // A leader also sends entries of earlier terms, so they may be older than those that they replace.
+    // The terms do not draw from `random`, whose sequence the recorded scenarios rely on.
+    const newestTerm: Term = hardState?.term ?? current;
+    let inTerm: number = (this.#entries.find(({ index }) => index === first - 1) ?? this.#base).term;
+    const entries = Array.from({ length: random.below(4) }, (_, i) => {
+      inTerm += this.#random.below(newestTerm - inTerm + 1);
+      return entryOf(first + i, inTerm, randomPayload(random, maxPayload));
+    });
+
     const truncateFrom: LogIndex | null = cut === null ? null : logIndex(cut);
     return { hardState, reset: null, truncateFrom, entries };
   }
