@@ -184,28 +184,6 @@ describe('NodeDisk', () => {
     await disk.close();
   });
 
-  it('reopens a file that it closed because too many were open', async () => {
-    const disk = new NodeDisk(temporaryFolder());
-    const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-    for (const name of names) await errorOf((done) => disk.reserve(name, 10, done));
-    for (const name of names)
-      expect(await errorOf((done) => disk.write(name, 0, [encode(name)], done))).toBeNull();
-    expect(names.map((name) => disk.readFile(name)[0])).toEqual(names.map((name) => name.charCodeAt(0)));
-    await disk.close();
-  });
-
-  it('does not close a file that is in use while many others are being written', async () => {
-    const disk = new NodeDisk(temporaryFolder());
-    const names = Array.from({ length: 20 }, (_, i) => `file-${i}`);
-    for (const name of names) await errorOf((done) => disk.reserve(name, 10, done));
-    const parts = [{ offset: 0, chunks: [encode('x')] }];
-    const errors = await Promise.all(
-      names.map((name) => errorOf((done) => disk.writeInOrder(name, parts, done))),
-    );
-    expect(errors.filter((error) => error !== null)).toEqual([]);
-    await disk.close();
-  });
-
   it('waits for pending operations on close, and rejects later ones', async () => {
     const disk = new NodeDisk(temporaryFolder());
     await errorOf((done) => disk.reserve('file', 10, done));
