@@ -9,6 +9,7 @@
 
 import assert from 'node:assert/strict';
 import type { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { describe, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { HttpPeers, PeerFilesServer } from '../../../src/transport/http/peer-files.ts';
@@ -173,6 +174,60 @@ describe('two nodes with any credentials, of which one changes them at any step'
 
   it('transfer a file exactly if they share a current one', () => playAll(casesWith(3, 1), 2, playTransfer));
 });
+
+describe.each(['dialler', 'acceptor'] as const)(
+  'transfers in progress, when the %s retires a secret',
+  (side) => {
+    const threeLetters = ['a', 'b'].flatMap((x) => ['a', 'b'].flatMap((y) => [`${x}${y}a`, `${x}${y}b`]));
+
+    it.each(threeLetters)('fail exactly if they use it, with the secrets %s', async (used) => {
+      const lists = { dialler: 'ab', acceptor: 'ab' };
+      const credentialsOf = (one: typeof side) => () => lists[one].split('').map((it) => CREDENTIALS[it]!);
+
+      // Each file has two parts, and the second is written after the change.
+      const changed = Promise.withResolvers<void>();
+      async function* source(): FileSource {
+        yield Buffer.from('1');
+        await changed.promise;
+        yield Buffer.from('2');
+        return {} as Upload;
+      }
+
+      let arrived = Promise.withResolvers<void>();
+      const receiveCopy = async (_id: string, body: Readable): Promise<void> => {
+        arrived.resolve();
+        await finished(body.resume());
+      };
+      const server = new PeerFilesServer({ receiveCopy } as unknown as FileStore, () => 'cluster');
+      const n2 = endpoint('n2');
+      const at = await n2.open(
+        {},
+        { credentials: credentialsOf('acceptor'), timeouts, serveHttp: server.serve },
+      );
+      const credentials = credentialsOf('dialler');
+      const peers = new HttpPeers({
+        addressOf: () => formatAddress(at),
+        credentials,
+        clusterId: () => 'cluster',
+      });
+      onTestFinished(() => peers.close());
+
+      const outcomes: Promise<string>[] = [];
+      for (const letter of used) {
+        lists.dialler = letter === 'a' ? 'ab' : 'ba';
+        arrived = Promise.withResolvers();
+        const sent = peers.send(n2.id, 'ab'.repeat(16), source());
+        outcomes.push(sent.then(() => letter).catch(() => '-'));
+        await within('the transfer has begun', arrived.promise);
+      }
+
+      lists[side] = 'b';
+      (side === 'dialler' ? peers : n2.links!).credentialsChanged();
+      changed.resolve();
+      assert.equal((await within('all end', Promise.all(outcomes))).join(''), used.replaceAll('a', '-'));
+    });
+  },
+);
 
 describe.each(['listed', 'unlisted'])('the connections to and from a peer that is %s', (standing) => {
   it.each([
