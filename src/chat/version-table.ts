@@ -280,20 +280,23 @@ type UpTo<Max, Smaller extends number[] = []> = Smaller['length'] extends Max
 /** A feature above the floor, which a cluster may lack. When the floor rises, its checks fail to compile. */
 export type Feature = Exclude<Version, { version: UpTo<typeof FLOOR> }>['features'][number];
 
-/** The version that introduced each feature. The linter allows it only in the code that replays the log. */
-export const VERSION_WITH = Object.fromEntries(
-  VERSIONS.flatMap(({ version, features }) => features.map((feature) => [feature, version])),
+/**
+ * The version that introduced each feature. The linter allows it only in the code that replays the log. The
+ * marks `PURE`, here and below, keep the table out of the page's script.
+ */
+export const VERSION_WITH = /* @__PURE__ */ Object.fromEntries(
+  /* @__PURE__ */ VERSIONS.flatMap(({ version, features }) => features.map((feature) => [feature, version])),
 ) as Readonly<Record<ReplayedFeature, number>>;
 
-/** Whether a cluster with this version of the rules has the feature. */
-export const hasFeature = (version: number, feature: Feature): boolean => version >= VERSION_WITH[feature];
+/** The oldest served version that has the feature, or the floor for none. Only one version is above it. */
+export const firstVersionWith = (feature?: Feature): number => (feature === undefined ? FLOOR : FLOOR + 1);
 
-/** The oldest served version that has the feature. Without a feature, that is the floor. */
-export const firstVersionWith = (feature?: Feature): number =>
-  feature === undefined ? FLOOR : VERSION_WITH[feature];
+/** Whether a cluster with this version of the rules has the feature. */
+export const hasFeature = (version: number, feature: Feature): boolean =>
+  version >= firstVersionWith(feature);
 
 /** The newest released version. Versions count from 1, and only the last one can be unreleased. */
-export const NEWEST: number = VERSIONS.filter(({ isReleased }) => isReleased).length;
+export const NEWEST: number = /* @__PURE__ */ VERSIONS.reduce((sum, it) => sum + Number(it.isReleased), 0);
 
 /**
  * The format of the snapshots that are written under this version. A cluster that is not upgraded thus keeps
