@@ -31,7 +31,7 @@ export function failureFrom(error: unknown): OrderFailure {
   const why = text
     .replaceAll(/[\p{C}\s]+/gu, ' ')
     .slice(0, MAX_WHY_LENGTH)
-    .replace(/[. ]+$/, '');
+    .replace(/(?<![. ])[. ]+$/, '');
 
   const { cause = 'authority', retryAfterMs = 0 } = error instanceof OrderError ? error.details : {};
   return { cause, why, retryAfterMs };
