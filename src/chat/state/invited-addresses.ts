@@ -11,6 +11,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import type { Change } from './changes/change.ts';
 import type { ChatState } from './chat-state.ts';
 import { mailKey, type Invitation, type Person } from './people.ts';
+import { deleteInvitation, storeInvitation } from './store-invitations.ts';
 
 /** Bounds the `recipients` of all invitations together, and so the search for an address. */
 export const MAX_RECIPIENT_CHARACTERS = 300_000;
@@ -48,13 +49,13 @@ const drop = ({ number }: Invitation): Change => ({ kind: 'dropInvitation', numb
  * most one use for each recipient who has no account yet.
  */
 export function settleInvitations(state: ChatState, mail: string): void {
-  const { invitations, byMail } = state.people;
+  const { byMail } = state.people;
   for (const invitation of invitationsFor(state, mail)) {
     if (invitation.hasSpareUses === true) continue;
 
     const waiting = addressesOf(invitation).filter((it) => byMail.count(it) === 0).length;
-    if (waiting === 0) invitations.delete(invitation.number);
-    else if (waiting < invitation.uses) invitations.set({ ...invitation, uses: waiting });
+    if (waiting === 0) deleteInvitation(state, invitation.number);
+    else if (waiting < invitation.uses) storeInvitation(state, { ...invitation, uses: waiting });
   }
 }
 

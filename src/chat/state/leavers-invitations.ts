@@ -10,6 +10,7 @@ import type { ChatState } from './chat-state.ts';
 import { membershipIn } from './conversation.ts';
 import { isKnownTo } from './invited-addresses.ts';
 import { accountWithId, type AuditEntry, type Invitation, type Person } from './people.ts';
+import { deleteInvitation } from './store-invitations.ts';
 
 /** Revokes the invitations whose code the user has. With `room`, only those that create its guests. */
 export function revokeKnownInvitations(state: ChatState, user: AccountIndex, room?: ConversationIndex): void {
@@ -21,7 +22,7 @@ export function revokeKnownInvitations(state: ChatState, user: AccountIndex, roo
 
   const { invitations } = state.people;
   const candidates = [...invitations.values()].filter((it) => room === undefined || it.guestRoom === room);
-  for (const { number } of candidates.filter((it) => isKnownTo(it, person))) invitations.delete(number);
+  for (const { number } of candidates.filter((it) => isKnownTo(it, person))) deleteInvitation(state, number);
 }
 
 /** The numbers of the usable invitations with which a leaver signed up, in ascending order. */
@@ -53,10 +54,11 @@ export function migrateUsedInvitations(state: ChatState): void {
   }
 
   // The audit log has only the latest sign-ups, so the accounts are searched too.
-  for (const number of invitationsUsedByLeavers(state)) invitations.delete(number);
+  for (const number of invitationsUsedByLeavers(state)) deleteInvitation(state, number);
   for (const person of persons.values()) {
     const invitation = invitations.get(person.usedInvitation);
-    if (invitation !== undefined && hasLeft(state, person, invitation)) invitations.delete(invitation.number);
+    if (invitation !== undefined && hasLeft(state, person, invitation))
+      deleteInvitation(state, invitation.number);
   }
 }
 

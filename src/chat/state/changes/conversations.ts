@@ -52,7 +52,7 @@ import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
 import { keepsAbandonedRooms } from '../when-full.ts';
 import { revokeKnownInvitations } from '../leavers-invitations.ts';
-import { dropInvitation } from './people.ts';
+import { deleteInvitation } from '../store-invitations.ts';
 import { canTakePart } from '../posting-bots.ts';
 import { guestsWithEntryIn, isConfined, isGuest } from '../guests.ts';
 
@@ -449,7 +449,7 @@ function settleGuestInvitations(state: ChatState, index: ConversationIndex, invi
   if (isConfined(state, inviter)) return;
 
   const links = state.people.invitationsBy.of(inviter).filter(({ guestRoom }) => guestRoom === index);
-  for (const { number } of links) dropInvitation(state, { number });
+  for (const { number } of links) deleteInvitation(state, number);
 
   for (const guest of guestsWithEntryIn(state, room)) {
     const entry = membershipIn(state, room, guest);

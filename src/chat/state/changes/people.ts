@@ -16,6 +16,7 @@ import {
   type Registration,
 } from '../people.ts';
 import type { ActivityMarks } from '../activity-marks-and-pictures.ts';
+import { deleteInvitation, storeInvitation } from '../store-invitations.ts';
 import { reportGuestCounts } from '../guests.ts';
 
 /** Records that a deleted account still has to leave its rooms, which takes several commands. */
@@ -104,19 +105,12 @@ export function setRegistration(
 
 export function setInvitation(state: ChatState, { invitation }: { invitation: Invitation }): void {
   const { people } = state;
-  people.invitations.set(invitation);
-  reportGuestLink(state, invitation);
+  storeInvitation(state, invitation);
   people.invitationsEver = Math.max(people.invitationsEver, invitation.number);
 }
 
 export function dropInvitation(state: ChatState, { number }: { number: number }): void {
-  reportGuestLink(state, state.people.invitations.get(number));
-  state.people.invitations.delete(number);
-}
-
-/** The list of rooms has the number of guests who can sign up for each. */
-function reportGuestLink({ pendingChanges }: ChatState, invitation: Invitation | undefined): void {
-  if (invitation?.guestRoom !== undefined) pendingChanges.roomSettings(invitation.guestRoom);
+  deleteInvitation(state, number);
 }
 
 export function appendAudit({ people, rules }: ChatState, { entry }: { entry: AuditEntry }): void {

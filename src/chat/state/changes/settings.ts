@@ -7,7 +7,15 @@ import { NO_MESSAGE } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { ConversationLimits } from '../conversation.ts';
 import { CLIENTS_PER_ACCOUNT, FORMER_CLIENTS_PER_ACCOUNT, type ChatLimits } from '../records.ts';
-import { SHARED, type Hook, type HookRoom, type Setting, type Subscription } from '../settings-and-hooks.ts';
+import {
+  WELCOME,
+  welcomeRooms,
+  SHARED,
+  type Hook,
+  type HookRoom,
+  type Setting,
+  type Subscription,
+} from '../settings-and-hooks.ts';
 import { TEAM_NAME } from '../team-name.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { restartExpiry } from '../retention.ts';
@@ -88,8 +96,16 @@ export function setLimits(state: ChatState, { limits }: { limits: ChatLimits }):
 }
 
 export function setSetting(state: ChatState, { setting }: { setting: Setting }): void {
+  const formerWelcomeRooms = welcomeRooms(state);
   state.settings.set(setting);
   reportToDevices(state, setting.name);
+  if (setting.name !== WELCOME) return;
+
+  // The list of rooms marks the welcome rooms.
+  for (const name of [...formerWelcomeRooms, ...welcomeRooms(state)]) {
+    const room = state.conversations.findRoom(name);
+    if (room !== undefined) state.pendingChanges.roomSettings(room);
+  }
 }
 
 export function dropSetting(state: ChatState, { name }: { name: string }): void {

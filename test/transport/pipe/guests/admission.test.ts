@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
+import { invitationKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import type { Caller } from '../access/guarded-chat.ts';
 import { CODE, ChatWithGuests, namesOf, pushedDuring, rowsOf } from './chat-with-guests.ts';
@@ -57,6 +58,28 @@ describe.each([12, NEXT])('admitting a guest under version %i', (version) => {
     const [group] = /#[\w-]+~\d+/.exec(ben.must('talk|ann,gus').reply)!;
     gus.must(`leave|${group}`);
     expect(roomFor(ben, group).invitedGuests).toBe(version === 12 ? 1 : undefined);
+  });
+});
+
+describe('a device is prompted to reload its rooms', () => {
+  it('when deleting a former guest revokes the link that they used', () => {
+    const chat = new ChatWithGuests(NEXT);
+    chat.operate({ ...linkTo('#acme', 3), key: invitationKeyOf(CODE) });
+    chat.device().must(`register|${CODE}|hal|secret`, 'leave|#acme');
+
+    expect(pushedDuring(chat.ben, () => chat.operate({ kind: 'delete', name: 'hal' }))).toContain(
+      '!changed|',
+    );
+    expect(roomFor(chat.ann, '#acme').guestSignUps).toBeUndefined();
+  });
+
+  it('when a room ceases to be a welcome room, and when it becomes one', () => {
+    const chat = new ChatWithGuests(NEXT);
+    for (const rooms of ['', '#general'])
+      expect(
+        pushedDuring(chat.ann, () => chat.operate({ kind: 'welcome', rooms })),
+        rooms,
+      ).toContain('!changed|');
   });
 });
 

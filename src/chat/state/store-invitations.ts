@@ -1,0 +1,18 @@
+/* Stores and deletes invitations to sign up. Devices learn of those for guests, which their rooms count. */
+
+import type { ChatState } from './chat-state.ts';
+import type { Invitation } from './people.ts';
+
+export function storeInvitation(state: ChatState, invitation: Invitation): void {
+  state.people.invitations.set(invitation);
+  reportToRoom(state, invitation);
+}
+
+export function deleteInvitation(state: ChatState, number: number): void {
+  reportToRoom(state, state.people.invitations.get(number));
+  state.people.invitations.delete(number);
+}
+
+function reportToRoom({ pendingChanges }: ChatState, invitation: Invitation | undefined): void {
+  if (invitation?.guestRoom !== undefined) pendingChanges.roomSettings(invitation.guestRoom);
+}
