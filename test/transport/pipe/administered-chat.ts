@@ -24,6 +24,7 @@ export class AdministeredChat {
     rules: readonly Rules[] = RULES,
     report?: Reporter,
     services: Partial<PipeContext> = {},
+    firstVersion = rules.length,
   ) {
     this.accountMail = this.newAccountMail();
 
@@ -37,7 +38,16 @@ export class AdministeredChat {
     };
 
     const extras = { accountMail: this.accountMail, sso, ...services };
-    this.harness = new PipeHarness({ freeGuesses: Infinity }, {}, rules, report, undefined, extras);
+    this.harness = new PipeHarness(
+      { freeGuesses: Infinity },
+      {},
+      rules,
+      report,
+      undefined,
+      extras,
+      undefined,
+      firstVersion,
+    );
     for (const name of names) this.open(name, `1|${name}|secret`);
   }
 

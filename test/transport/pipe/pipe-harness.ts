@@ -310,7 +310,8 @@ export class PipeHarness {
   /**
    * @param options of both nodes.
    * @param limits of the chat.
-   * @param rules the versions of the rules. The chat runs the last one.
+   * @param rules the versions of the rules.
+   * @param firstVersion the version that the chat runs until a test switches it.
    */
   constructor(
     options: Partial<PipeOptions> = {},
@@ -320,13 +321,14 @@ export class PipeHarness {
     configured: readonly ReachableNode[] = [],
     externalServices: Partial<PipeContext> = {},
     cold?: ColdStore,
+    firstVersion = rules.length,
   ) {
     this.externalServices = externalServices;
     this.report = report;
     this.configured = configured;
     const machine = new ChatMachine({ rules, ...(cold && { cold }) });
     machine.genesis(encodeGenesis({ ...LIMITS, ...limits }));
-    machine.behaviourChanged(rules.length);
+    machine.behaviourChanged(firstVersion);
     this.cluster = new LocalCluster(machine);
     this.nodes = ['n1', 'n2'].map(
       (name) => new HarnessNode(this, name, { ...DEFAULT_PIPE_OPTIONS, deliveredAfterMs: 20, ...options }),

@@ -79,7 +79,7 @@ export class GuardedChat {
   #passedMs = 0;
   #clients = 0;
 
-  constructor(version = RULES.length, extras: Partial<PipeContext> = {}) {
+  constructor(version = RULES.length, extras: Partial<PipeContext> = {}, firstVersion = version) {
     const clock = {
       nowMs: () => this.#passedMs,
       wallTimeMs: () => START_MS + this.#passedMs + this.clockErrorMs,
@@ -102,7 +102,13 @@ export class GuardedChat {
 
     const rules = NEXT_RULES.slice(0, version);
     const services = { clock, sso: { verifyLoginTicket }, ...extras };
-    this.#chat = new AdministeredChat(['ann'], rules, ({ kind }) => this.events.push(kind), services);
+    this.#chat = new AdministeredChat(
+      ['ann'],
+      rules,
+      ({ kind }) => this.events.push(kind),
+      services,
+      firstVersion,
+    );
     this.#chat.turnOnEmail();
     this.#chat.turnOnSso();
     this.operate({ kind: 'push', push: 'on', contact: 'mailto:root@example.com' });

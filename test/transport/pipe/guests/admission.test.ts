@@ -1,5 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
-import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import { describe, expect, it } from 'vitest';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import { invitationKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { NEXT } from '../../../support/next-rules.ts';
@@ -9,16 +8,6 @@ import { CODE, ChatWithGuests, namesOf, pushedDuring, rowsOf } from './chat-with
 const roomFor = (caller: Caller, name: string) => readRoom(rowsOf(caller, `rooms|${name}`)[0]!);
 const linkTo = (guestRoom: string, uses = 1) =>
   ({ kind: 'invite', key: `key of ${guestRoom} ${uses}`, uses, forMs: 1e9, note: '', guestRoom }) as const;
-
-/** A chat under version 12, which a test can switch to the next. */
-function chatBeforeSwitch(): ChatWithGuests {
-  const firstSwitch = vi.spyOn(ChatMachine.prototype, 'behaviourChanged');
-  firstSwitch.mockImplementationOnce(function (this: ChatMachine) {
-    firstSwitch.mockRestore();
-    this.behaviourChanged(12);
-  });
-  return new ChatWithGuests(NEXT);
-}
 
 describe.each([12, NEXT])('admitting a guest under version %i', (version) => {
   it('names the present and invited guests, and counts the open links', () => {
@@ -85,7 +74,7 @@ describe('a device is prompted to reload its rooms', () => {
 
 describe('a guest who returned to a group conversation under version 12', () => {
   it('no longer reads the lines of their absence after the switch, unlike a guest who never left', () => {
-    const chat = chatBeforeSwitch();
+    const chat = new ChatWithGuests(NEXT, 12);
     const { ann, ben, gus, rita } = chat;
     ann.must('add|#acme|rita');
     const [group] = /#[\w-]+~\d+/.exec(ben.must('talk|gus,rita').reply)!;
@@ -123,7 +112,7 @@ describe('a welcome room', () => {
   });
 
   it('takes no guest who was invited under version 12', () => {
-    const chat = chatBeforeSwitch();
+    const chat = new ChatWithGuests(NEXT, 12);
     chat.ann.must('invite|#acme|rita', `admin|invite-guest|${CODE}|#acme`);
     chat.ann.must('room|#general|name|#old', 'room|#old|name|#older', 'room|#acme|name|#general');
     chat.machine.behaviourChanged(NEXT);

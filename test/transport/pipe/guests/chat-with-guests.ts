@@ -41,8 +41,9 @@ export class ChatWithGuests extends GuardedChat {
   readonly gus: Caller;
   readonly rita: Caller;
 
-  constructor(version = NEWEST) {
-    super(version, { files });
+  /** With an older `firstVersion`, a test can switch the chat to `version`. */
+  constructor(version = NEWEST, firstVersion = version) {
+    super(version, { files }, firstVersion);
     this.operate({ kind: 'registration', registration: 'invited' });
     this.operate({ kind: 'grant-admin', name: 'ann' });
 
