@@ -97,8 +97,10 @@ describe('a page whose node is cut off', () => {
 
     await page.evaluate(() => localStorage.removeItem('conclave.node'));
     await page.goto(`http://${formatAddress(cluster.node(own).http)}/?again#ann`);
-    await ann.untilShown('moved');
 
+    // The page shows an unsent message before it connects, so only the connection proves that it has moved.
+    await page.locator(`.link-line.connected:not([data-node=${own}])`).waitFor({ state: 'attached' });
+    await ann.untilShown('moved');
     expect(lines).toContainEqual(expect.stringMatching(/^!hello\|unavailable\|.* within 3 s/));
   });
 
