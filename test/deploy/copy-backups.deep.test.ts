@@ -122,7 +122,9 @@ describe('copy-backups.sh', () => {
     expect(shell('cat copy/etc-*/secret').stdout).toContain('old');
     expect(shell(RESTORE)).toMatchObject({
       status: 2,
-      stderr: expect.stringMatching(/2 clusters.*\n.*\(1 account.*\n.*\(0 accounts/),
+      stderr: expect.stringMatching(
+        /2 clusters.*\n.*\(1 account.*\n.* restore .*\n.*\(0 accounts.*\n.* restore /,
+      ),
     });
   });
 
