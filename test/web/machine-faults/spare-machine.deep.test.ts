@@ -26,7 +26,8 @@ describe.runIf(canRunSites()).for([
   ['nginx and keepalived', 'keepalived'],
 ] as const)('a spare machine with %s', ([, setUp]) => {
   const getSite = useSite(setUp);
-  const withNginx = it.runIf(setUp === 'keepalived');
+  // The deep run counts a skipped test as failed, so these are not declared at all without nginx.
+  const withNginx = setUp === 'keepalived' ? it : () => undefined;
   testFaults(getSite, spareOf);
 
   withNginx(
