@@ -186,7 +186,7 @@ class Episode {
 
   async #write(page: Page): Promise<void> {
     const [to, dice, { session }] = [this.#name, this.#dice, page];
-    const hasFile = dice.oneIn(3);
+    const hasFile = dice.oneIn(2);
     if (hasFile) session.files.add(to, [new File(['a'], 'a.zip')]);
     while (session.files.of(to).some(({ state }) => state.kind === 'being-prepared'))
       await this.#world.browser.runTasks();
@@ -198,7 +198,7 @@ class Episode {
     this.#slowestRoundTripMs = Math.max(this.#slowestRoundTripMs, session.roundTripMs);
     const isOnLaptop = page === this.#laptop;
     const text = `on the ${isOnLaptop ? 'laptop' : 'phone'} ${Date.now()} ${this.#written.length}.`;
-    const about = dice.oneIn(3) ? this.#rootId : 0;
+    const about = dice.oneIn(2) ? this.#rootId : 0;
     this.#written.push({ text, isReply: about > 0, isOnLaptop, atMs: Date.now(), loadedUpTo });
 
     const target = about > 0 && isRoom(to) && dice.oneIn(2) ? { to, isComment: true as const } : { to };
