@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { conclaveCommand } from '../../src/base/shell-command.ts';
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { buildProgram } from '../../src/cli/commands.ts';
+import { randomRuns } from '../support/test-depth.ts';
 
 const PIECES = '-- -h --help --config -V =ls ~root !! [a] {a,b} $HOME $(id) `id` ops é 😀'
   .split(' ')
@@ -44,7 +45,7 @@ describe.for(['sh', 'bash', 'zsh'])('a printed command in %s', (shell) => {
           expect(parse(argumentsOf(shell, command))).toEqual({ names: [room, hook], config });
         },
       ),
-      { seed: 1, numRuns: 150, examples: [['ops', '-h', '--help']] },
+      { seed: 1, numRuns: randomRuns(360), examples: [['ops', '-h', '--help']] },
     );
   });
 });

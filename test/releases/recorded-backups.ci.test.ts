@@ -13,6 +13,7 @@ import { newFileSigner } from '../support/file-signer.ts';
 import { downloadAsOperator } from '../support/operator-download.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { Dialogue } from './dialogue.ts';
 import { expectStoredChat } from './expect-stored-data.ts';
 import {
@@ -116,7 +117,10 @@ it('every format of the snapshot up to the floor has a recorded backup', async (
     expect(formats).toContain(format);
 });
 
-describe.each(RELEASES_WITH_BACKUP)('a backup of release %s', (version) => {
+/** Each restore starts a cluster, so only the deep run tries the releases between the first and the last. */
+const RESTORED = IS_DEEP ? RELEASES_WITH_BACKUP : [RELEASES_WITH_BACKUP[0]!, RELEASES_WITH_BACKUP.at(-1)!];
+
+describe.each(RESTORED)('a backup of release %s', (version) => {
   let folder: string;
   let uploads: readonly Buffer[];
   let lines: ReturnType<typeof linesOf>;

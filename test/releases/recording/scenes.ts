@@ -2,7 +2,7 @@
  * Scenes reach the differences between versions that random commands rarely do. Each is recorded under the
  * last version without its feature, under all later ones, and once with an upgrade at `chat.upgrade()`.
  *
- * A scene expects nothing. `early-features.ci.test.ts` proves that it reaches its feature.
+ * A scene expects nothing. `early-features.deep.test.ts` proves that it reaches its feature.
  */
 
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
