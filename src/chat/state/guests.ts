@@ -58,19 +58,22 @@ export function areSeparated(state: ChatState, account: AccountIndex, other: Acc
 
 /**
  * Whether the member reads a group conversation only from their last join on. Any participant can bring a
- * guest back, so the guest must not read what was written meanwhile. An imported member has joined before
- * `shownFrom`, and was never absent. A later import moves `shownFrom`, and so sets `readsFrom` to the join.
+ * guest back, so the guest must not read what was written meanwhile.
  */
-export const readsOnlySinceJoin = (
+export function readsOnlySinceJoin(
   state: ChatState,
   room: Readonly<Room>,
   account: AccountIndex,
   { since, readsFrom }: Member,
-): boolean =>
-  room.groupAccounts !== null &&
-  state.rules >= VERSION_WITH.separatedGuests &&
-  isGuest(state, account) &&
-  (since >= room.shownFrom || readsFrom === since);
+): boolean {
+  if (room.groupAccounts === null || state.rules < VERSION_WITH.separatedGuests) return false;
+  if (!isGuest(state, account)) return false;
+
+  // An import adds its members without a line, so all lines up to their join are imported ones, which precede
+  // `shownFrom`. A later import moves `shownFrom`, and first sets `readsFrom` for the guests who returned.
+  const [lastLine] = state.conversations.lines.of(room.index).before(since + 1, 1);
+  return readsFrom === since || (lastLine !== undefined && lastLine >= room.shownFrom);
+}
 
 /** The account with this name or ID. For a guest, it is undefined unless `knows` holds. */
 export function findKnown(

@@ -46,8 +46,8 @@ export const guestBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '1.2.0'),
     breaks: 'A guest who is brought back into a group conversation reads what was written meanwhile.',
     file: 'src/chat/state/guests.ts',
-    find: 'since >= room.shownFrom',
-    replace: 'since < room.shownFrom',
+    find: 'lastLine >= room.shownFrom',
+    replace: 'lastLine < room.shownFrom',
     heldBy: RIVALS,
   },
   {

@@ -29,7 +29,6 @@ import {
 import { setMembership, storeMembership } from './conversations.ts';
 import { countAsHistory } from '../conversation-tables.ts';
 import { memberOf, type Side } from '../conversation.ts';
-import { guestsWithEntryIn, readsOnlySinceJoin } from '../guests.ts';
 import {
   MAX_PINS,
   MessageMetadata,
@@ -148,20 +147,7 @@ export function importLines(
   // long before.
   trimToLineLimit(state, conversation, limits.historyLines, 2 * imported.length);
 
-  keepGuestsBounds(state, conversation);
   skipImportedLines(state, conversation, lastBeforeImport, messageId(state.messages.length));
-}
-
-/** Marks the guests who have returned to a group conversation, before `shownFrom` moves past their joins. */
-function keepGuestsBounds(state: ChatState, index: ConversationIndex): void {
-  const room = state.conversations.table.write(index);
-  if (room?.kind !== 'room' || room.groupAccounts === null) return;
-
-  for (const guest of guestsWithEntryIn(state, room)) {
-    const membership = memberOf(room, guest);
-    if (membership !== null && readsOnlySinceJoin(state, room, guest, membership))
-      storeMembership(state, room, guest, { ...membership, readsFrom: membership.since });
-  }
 }
 
 /**

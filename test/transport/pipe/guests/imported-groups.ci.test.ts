@@ -22,9 +22,9 @@ class ImportedGroup {
   #hasNativeMessages = false;
   #words = 0;
 
-  /** `batches` has the number of lines in each batch of the first import. */
+  /** `batches` has the number of lines in each batch of the first import, which runs under `version`. */
   constructor(batches: readonly number[], version = NEXT) {
-    this.chat = new ChatWithGuests(version);
+    this.chat = new ChatWithGuests(NEXT, version);
     this.#accounts = [...this.chat.machine.exportViews().people()]
       .filter(({ name }) => PEOPLE.includes(name))
       .map(({ account }) => accountIndex(account));
@@ -91,8 +91,10 @@ describe('a guest in an imported group conversation', () => {
       size: 'max',
     });
 
-    const property = fc.property(batches, moves, (firstImport, steps) => {
-      const group = new ImportedGroup(firstImport);
+    const property = fc.property(batches, fc.constantFrom(12, NEXT), moves, (firstImport, version, steps) => {
+      const group = new ImportedGroup(firstImport, version);
+      group.chat.machine.behaviourChanged(NEXT);
+
       for (const step of ['reopen', ...steps] as const) {
         if (step === 'gus' || step === 'rita') group.leave(step);
         else group[step]();
