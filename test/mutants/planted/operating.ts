@@ -1,6 +1,6 @@
 import { shippedBy, type Mutant } from '../mutant.ts';
 
-const heldBy = 'test/operating/commands.ci.test.ts';
+const heldBy = 'test/operating/commands.deep.test.ts';
 
 /** Planted bugs in the operator's commands for backups and machines. */
 export const operatingBugs: readonly Mutant[] = [

@@ -1,7 +1,0 @@
-/* The oldest and the newest release below the floor. `cold-start.deep.test.ts` has the others. */
-
-import { describe } from 'vitest';
-import { RELEASES_BELOW_FLOOR, testColdStart, testDeathAtSwitch } from './cold-start.ts';
-
-describe.each(RELEASES_BELOW_FLOOR.slice(-1))('a cold start on the data of release %s', testColdStart);
-testDeathAtSwitch(RELEASES_BELOW_FLOOR.slice(0, 1));
