@@ -1,19 +1,25 @@
-/* Decodes text that a person may have saved with any editor or shell. */
+/*
+ * Turns the bytes of a user's file into text, by the Encoding Standard. A byte order mark selects UTF-8 or
+ * UTF-16, and is removed. A file without one is UTF-8. Nothing is guessed.
+ */
 
-/** The character that replaces invalid UTF-8. */
-export const REPLACEMENT_CHARACTER = '\uFFFD';
-
-/** Decodes UTF-8 or UTF-16 (which PowerShell's `>` writes), and removes a byte order mark. */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(detectJsonEncoding(bytes)).decode(bytes);
-}
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
 /**
- * Detects the encoding of a JSON text from its first two bytes. FF FE and FE FF are the byte order marks of
- * UTF-16. Without a mark, a zero byte also indicates UTF-16, because JSON begins with an ASCII character.
+ * Decodes a file that may have undecodable bytes in parts that nobody uses, such as a comment. Those bytes
+ * become U+FFFD, so check the other parts with `isGarbled`.
  */
-export function detectJsonEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  return 'utf-8';
-}
+export const decodeText = (bytes: Uint8Array): string => legacyHookDecode(bytes);
+
+/**
+ * Whether a part of a decoded text came from another encoding. A code page such as Windows-1252 leaves
+ * U+FFFD. UTF-32, and UTF-16 without a byte order mark, leave zeros between the letters.
+ */
+export const isGarbled = (text: string): boolean => text.includes('\ufffd') || text.includes('\0');
+
+/**
+ * Returns a decoder that throws at undecodable bytes. It is for a file that is used whole, and in which
+ * U+FFFD may be a real character.
+ */
+export const strictDecoderFor = (firstBytes: Uint8Array): InstanceType<typeof TextDecoder> =>
+  new TextDecoder(getBOMEncoding(firstBytes) ?? 'utf-8', { fatal: true });

@@ -7,7 +7,8 @@
 import { z } from 'zod';
 import { formatAddress, isWildcardHost, parseAddress, type Address } from './address.ts';
 import { ClusterFileSchema, type ClusterFile } from './cluster-schema.ts';
-import { formatKeyPath, valueAt, type KeyPath } from './config-error.ts';
+import { NOT_UTF_8, formatKeyPath, valueAt, type KeyPath } from './config-error.ts';
+import { isGarbled } from '../base/text-encoding.ts';
 import { quoteInput } from '../chat/text/visible-text.ts';
 import { isLoopbackHost } from './ip-address.ts';
 
@@ -230,6 +231,8 @@ export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown
 
   const value = valueAt(root, issue.path);
   const key = formatKeyPath(issue.path);
+  if (typeof value === 'string' && isGarbled(value)) return { key, what: NOT_UTF_8 };
+
   const rule =
     issue.code === 'invalid_type' && issue.expected === 'object' && key === null
       ? 'must be an object in braces'
@@ -238,6 +241,8 @@ export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown
 }
 
 function explainUnknownKey(path: KeyPath, key: string): Explanation {
+  if (isGarbled(key)) return { key: formatKeyPath(path), what: `has a key that ${NOT_UTF_8}` };
+
   const known = keysAt(path);
   const similarKey = nearestKey(key, known);
   const pathInOtherGroup = allKeyPaths().find((candidate) => candidate.at(-1) === key);

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
 import { quoteInput, visibleText } from '../chat/text/visible-text.ts';
-import { decodeText } from '../base/text-encoding.ts';
+import { decodeText, isGarbled } from '../base/text-encoding.ts';
 
 /**
  * The configuration is unusable. The message is one sentence that names the file and, if there is one, the
@@ -40,6 +40,9 @@ interface ConfigProblem {
   /** What is wrong and what to do, without file and key. */
   readonly what: string;
 }
+
+/** The problem of a file or a value that `isGarbled`. */
+export const NOT_UTF_8 = 'is not UTF-8. Save the file as UTF-8.';
 
 /** The path of a key in zod's format: `['nodes', 0, 'client']`. */
 export type KeyPath = readonly PropertyKey[];
@@ -109,6 +112,7 @@ const PARSE_ERROR_TEXTS: Readonly<Record<string, string>> = {
  * @throws {ConfigError} with the line and column.
  */
 export function parseJson(source: string, file: string, advice = ''): unknown {
+  // Another machine's file arrives as the output of `cat`, with its byte order mark.
   const text = source.replace(/^\uFEFF/, '');
   const { value, error } = parseLeniently(text);
   if (error !== undefined)
@@ -165,6 +169,7 @@ function explain(problem: ParseError | null, text: string): string {
   if (problem === null) return 'is not valid JSON: it is nested too deeply.';
   const { error, offset, length } = problem;
   if (text.trim() === '') return 'is empty; it must be a JSON object.';
+  if (text.includes('\0')) return NOT_UTF_8;
 
   const linesUpToError = text.slice(0, offset).split(/\r\n|\r|\n/);
   const column = (linesUpToError.at(-1)?.length ?? 0) + 1;
@@ -179,6 +184,8 @@ function explain(problem: ParseError | null, text: string): string {
  * space.
  */
 function explainSymbol(symbol: string): string {
+  if (isGarbled(symbol)) return 'this character is not UTF-8; retype it, and save the file as UTF-8';
+
   const spaceCodePoint = /^\s/.test(symbol) ? symbol.codePointAt(0) : undefined;
   return spaceCodePoint === undefined
     ? `${quoteInput(symbol)} is not valid here; keys and strings need double quotes (")`

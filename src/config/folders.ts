@@ -4,7 +4,6 @@ import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { homedir } from 'node:os';
-import { REPLACEMENT_CHARACTER } from '../base/text-encoding.ts';
 import { IDENTITY_FILE } from '../disk/disk.ts';
 
 /**
@@ -75,11 +74,6 @@ export function findDataFolder(configuredPath: string, baseFolder: string): Data
     return {
       kind: 'unclear',
       why: `${word} is not expanded; only a leading ~ or $HOME is. Write the full path`,
-    };
-  if (configuredPath.includes(REPLACEMENT_CHARACTER) && !existsSync(literal))
-    return {
-      kind: 'unclear',
-      why: 'the file is not saved as UTF-8, so this path cannot be read; save it as UTF-8',
     };
 
   return { kind: 'folder', path: literal, notice: null };

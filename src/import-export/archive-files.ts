@@ -1,22 +1,17 @@
-/*
- * Reads the files of a chat export. `openFiles` gives a zip, a folder or a single file the same interface.
- * The functions at the end read one file from it, as text, as a JSON list or line by line, within a size
- * limit.
- */
+/* Opens a chat export. `openFiles` gives a zip, a folder or a single file the same interface. */
 
+import { isUtf8 } from 'node:buffer';
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32, inflateRawSync } from 'node:zlib';
 import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
 import { shellCommand } from '../base/shell-command.ts';
 import { MIB } from '../base/units.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
-import { ArchiveError, type ArchiveNotes } from './archive.ts';
-import { decodeUtf8, utf8Chunks } from './encodings.ts';
+import { ArchiveError } from './archive.ts';
 
 /**
  * Read-only access to the files of an export, which is a zip, an unpacked folder or a single file. Names are
@@ -279,164 +274,13 @@ const locationOf = (entry: Entry): EntryLocation => ({
   generalPurposeBitFlag: entry.generalPurposeBitFlag,
 });
 
-const utf8 = new TextDecoder('utf-8', { fatal: true });
-
 /**
- * Decodes and normalizes an entry's name. Many programs write UTF-8 without declaring it, and macOS
- * decomposes umlauts.
+ * Decodes and normalizes an entry's name. Many programs write UTF-8 without declaring it, as Slack does, and
+ * macOS decomposes umlauts.
  */
 function entryName({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): string {
-  let name: string;
-  try {
-    name = utf8.decode(fileNameRaw);
-  } catch {
-    name = yauzl.getFileNameLowLevel(generalPurposeBitFlag, fileNameRaw, extraFields, false);
-  }
+  const name = isUtf8(fileNameRaw)
+    ? fileNameRaw.toString()
+    : yauzl.getFileNameLowLevel(generalPurposeBitFlag, fileNameRaw, extraFields, false);
   return name.replaceAll('\\', '/').normalize('NFC');
-}
-
-/**
- * The 256 characters of code page 437, each at the index of its byte. Zip readers assume this code page for
- * names without a declared encoding.
- */
-const CP437 = yauzl.getFileNameLowLevel(0, Buffer.from(Array.from({ length: 256 }, (_, at) => at)), [], true);
-/** The encodings that zip programs actually use instead of code page 437. */
-const ENCODINGS = [
-  'utf-8',
-  'shift_jis',
-  'gbk',
-  'big5',
-  'euc-kr',
-  'ibm866',
-  'windows-1250',
-  'windows-1251',
-  'windows-1252',
-];
-
-/**
- * Guesses the possible originals of a file name that was decoded with the wrong code page. It recovers the
- * bytes, assuming code page 437 or Latin-1, and decodes them in each likely encoding.
- */
-export function otherSpellings(name: string): readonly string[] {
-  // A character that the assumed encoding lacks gives -1 or a code above 255, which rules that guess out.
-  const guesses = [Array.from(name, (it) => CP437.indexOf(it)), Array.from(name, (it) => it.charCodeAt(0))];
-  return guesses
-    .filter((bytes) => bytes.every((byte) => byte >= 0 && byte < 256))
-    .flatMap((bytes) =>
-      ENCODINGS.map((it) => new TextDecoder(it).decode(Uint8Array.from(bytes)).normalize('NFC')),
-    );
-}
-
-/** Reads a whole file. @throws {TooLargeError} above `maxBytes`, or {ArchiveError} for a wrong encoding. */
-export async function readText(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
-  const size = files.sizeOf(name) ?? 0;
-  if (size > maxBytes) throw new TooLargeError(size, maxBytes);
-
-  // Reading a small file waits for nothing, so signals and closing connections get their turn first.
-  await nextTurn();
-  const small = files.readSmall?.(name) ?? null;
-  const chunks = small === null ? await files.open(name) : [small];
-
-  const parts: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const part of utf8Chunks(chunks, name)) {
-    bytes += part.length;
-    if (bytes > maxBytes) throw new TooLargeError(bytes, maxBytes);
-    parts.push(part);
-  }
-  return decodeUtf8(Buffer.concat(parts, bytes), name);
-}
-
-/**
- * Parses a file with a JSON list. If it cannot be read, records the problem in `notes` and returns no items.
- * @throws {ArchiveError} for a wrong encoding.
- */
-export async function readList(
-  files: ArchiveFiles,
-  name: string,
-  maxBytes: number,
-  notes: ArchiveNotes,
-): Promise<readonly unknown[]> {
-  try {
-    const text = await readText(files, name, maxBytes);
-    // Programs in Go write an empty list as null. An empty file is kept as `''`, for the message below.
-    const list: unknown = text.trim() === '' ? '' : (JSON.parse(text) ?? []);
-    if (Array.isArray(list)) return list;
-    notes.addMalformed(name, list === '' ? 'is empty' : 'is not a JSON list');
-  } catch (error) {
-    if (error instanceof ArchiveError) throw error;
-    notes.addMalformed(name, error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message);
-  }
-  return [];
-}
-
-const NEWLINE = 0x0a;
-
-/**
- * A part of an export is too large to read into memory. The message continues a sentence that begins with the
- * part's name.
- */
-export class TooLargeError extends Error {
-  constructor(bytes: number, maxBytes: number) {
-    const needed = Math.ceil(bytes / MIB);
-    super(
-      `is larger than the read limit of ${Math.floor(maxBytes / MIB)} MB: add --read-mb ${needed} to read it`,
-    );
-  }
-}
-
-/** Yields the bytes of a text file. @throws {ArchiveError} if it is damaged, or cannot be read. */
-async function* chunksOf(files: ArchiveFiles, name: string): AsyncGenerator<Uint8Array> {
-  try {
-    yield* utf8Chunks(await files.open(name), name);
-  } catch (cause) {
-    if (cause instanceof ArchiveError) throw cause;
-    throw new ArchiveError(
-      `${visibleText(name)} cannot be read (${(cause as Error).message}). If the export is damaged, download it again.`,
-      { cause },
-    );
-  }
-}
-
-/** Yields the lines of a file. For a line of more than `maxBytes` bytes, it yields an error instead. */
-export async function* linesOf(
-  files: ArchiveFiles,
-  name: string,
-  maxBytes: number,
-): AsyncGenerator<string | TooLargeError> {
-  // The pieces of the current line, and its size so far.
-  let parts: Uint8Array[] = [];
-  let bytes = 0;
-  let lineNumber = 0;
-
-  const finishLine = (): string | TooLargeError => {
-    lineNumber += 1;
-    const line =
-      bytes > maxBytes
-        ? new TooLargeError(bytes, maxBytes)
-        : decodeUtf8(Buffer.concat(parts, bytes), `${name}, line ${lineNumber}`);
-    parts = [];
-    bytes = 0;
-    return line;
-  };
-
-  // The bytes of a line that is too long are only counted.
-  const append = (part: Uint8Array): void => {
-    bytes += part.length;
-    if (bytes > maxBytes) parts = [];
-    else if (part.length > 0) parts.push(part);
-  };
-
-  for await (const piece of chunksOf(files, name)) {
-    let from = 0;
-    for (let end = piece.indexOf(NEWLINE); end !== -1; end = piece.indexOf(NEWLINE, from)) {
-      append(piece.subarray(from, end));
-      from = end + 1;
-      yield finishLine();
-    }
-    append(piece.subarray(from));
-  }
-
-  // The last line may lack its line break.
-  if (bytes > 0) yield finishLine();
 }

@@ -16,7 +16,8 @@ import {
   type ArchiveTeam,
   type Fields,
 } from './archive.ts';
-import { linesOf, type ArchiveFiles } from './archive-files.ts';
+import type { ArchiveFiles } from './archive-files.ts';
+import { linesOf } from './archive-text.ts';
 import { PostReader } from './mattermost-posts.ts';
 
 /*

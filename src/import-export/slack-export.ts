@@ -14,7 +14,8 @@ import {
   type ArchiveTeam,
   type Fields,
 } from './archive.ts';
-import { readList, type ArchiveFiles } from './archive-files.ts';
+import type { ArchiveFiles } from './archive-files.ts';
+import { readList } from './archive-text.ts';
 import { daysOfRooms, type RoomWithFolders } from './slack-folders.ts';
 import { HIDDEN_USER_ID, SlackMessages, exportedText, type RoomDays } from './slack-messages.ts';
 import { UserClassifier, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';

@@ -3,7 +3,7 @@
  * day, and only its name links it to a room.
  *
  * That is the room's name, Slack's normalized form of the name, or its ID. Zip programs and file systems may
- * then change its encoding, case or Unicode form. A wrong match could publish private messages, so a folder
+ * then change its case or Unicode form. A wrong match could publish private messages, so a folder
  * goes to at most one room, and every folder without one is reported.
  *
  * A room's previous names do not count. A private channel may have taken one, and be missing from the lists,
@@ -12,7 +12,7 @@
 
 import { channelNameKey } from '../chat/state/origins.ts';
 import type { ArchiveNotes, ArchiveRoom } from './archive.ts';
-import { otherSpellings, type ArchiveFiles } from './archive-files.ts';
+import type { ArchiveFiles } from './archive-files.ts';
 
 /** What a room's folder may be called in one workspace. */
 interface FolderNames {
@@ -67,8 +67,7 @@ export function daysOfRooms(
     const room = chooseRoom(claimants);
     const path = `${folder.workspace}${folder.name}`.slice(root.length);
     if (room === undefined) {
-      const owner = claimants.length > 0 ? 'several private rooms' : 'no room';
-      notes.addSkippedFolder(path, `belongs to ${owner} of the export`);
+      notes.addSkippedFolder(path, whyWithoutRoom(folder, claimants));
       notes.addUnsupported('days of messages in folders without a room', folder.days.length);
       continue;
     }
@@ -83,6 +82,17 @@ export function daysOfRooms(
   const dateOf = (name: string): string => name.slice(name.lastIndexOf('/'));
   const byDate = (a: string, b: string): number => (dateOf(a) < dateOf(b) ? -1 : 1);
   return new Map(Array.from(daysByRoom, ([id, days]) => [id, days.toSorted(byDate)]));
+}
+
+function whyWithoutRoom({ name }: Folder, claimants: readonly RoomWithFolders[]): string {
+  if (claimants.length > 0) return 'belongs to several private rooms of the export';
+
+  // Unpacking or packing a zip with the wrong code page turns `büro` into `b├╝ro`.
+  const mayBeGarbled = /\P{ASCII}/u.test(name);
+  const advice = mayBeGarbled
+    ? " (if a zip program has garbled its name, import Slack's original zip file)"
+    : '';
+  return `belongs to no room of the export${advice}`;
 }
 
 /**
@@ -170,16 +180,8 @@ class RoomIndex {
         }
   }
 
-  /** The rooms with the folder's name. If there are none, the name is tried in other encodings. */
+  /** The rooms with the folder's name. */
   find({ workspace, name }: Folder): readonly RoomWithFolders[] {
-    const roomsCalled = (spelling: string): readonly RoomWithFolders[] => [
-      ...(this.#roomsByPath.get(workspace + this.#keyOf(spelling)) ?? []),
-    ];
-    const rooms = roomsCalled(name);
-    if (rooms.length > 0) return rooms;
-
-    // In Shift JIS, GBK and Big5, a character can end with the byte of `\`. That was read as a separator of
-    // the path, and became `/`. So it is put back before the name is decoded again.
-    return [...new Set(otherSpellings(name.replaceAll('/', '\\')).flatMap(roomsCalled))];
+    return [...(this.#roomsByPath.get(workspace + this.#keyOf(name)) ?? [])];
   }
 }

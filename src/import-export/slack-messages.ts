@@ -19,7 +19,8 @@ import {
   type LineSink,
   type NameLookup,
 } from './archive.ts';
-import { readList, type ArchiveFiles } from './archive-files.ts';
+import type { ArchiveFiles } from './archive-files.ts';
+import { readList } from './archive-text.ts';
 import { emojiByName } from '../chat/text/emoji-names.ts';
 import { addMessage, linesOfMessage } from './message-lines.ts';
 import { SLACKBOT } from './slack-people.ts';

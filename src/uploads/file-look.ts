@@ -1,7 +1,8 @@
 import { parentPort } from 'node:worker_threads';
 import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
-import { decodeWideText, looksLikeText } from '../base/text-detection.ts';
+import { looksLikeText } from '../base/looks-like-text.ts';
+import { decodeText } from '../base/text-encoding.ts';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
 /*
@@ -150,7 +151,7 @@ const TEXT_SAMPLE_BYTES = 4_096;
  */
 async function detectType(firstBytes: Uint8Array): Promise<string> {
   const sample = firstBytes.subarray(0, TEXT_SAMPLE_BYTES);
-  const text = decodeWideText(sample) ?? new TextDecoder().decode(sample);
+  const text = decodeText(sample);
   const isPlainText =
     sample.length > 0 && !BINARY_HEADER.test(text) && !TEXT_FORMAT.test(text) && looksLikeText(text);
   if (isPlainText) return 'text/plain';

@@ -53,9 +53,7 @@ describe('findDataFolder', () => {
     expect(findDataFolder('$DATA', baseFolder)).toMatchObject({ path: join(baseFolder, '$DATA') });
   });
 
-  it('rejects a path that is not valid UTF-8, but accepts a ~ inside a name', () => {
-    // U+FFFD is what an invalid byte becomes when the file is decoded.
-    expect(findDataFolder('B\uFFFDro', baseFolder)).toMatchObject({ kind: 'unclear' });
+  it('accepts a ~ inside a name', () => {
     expect(findDataFolder('a~b', baseFolder)).toMatchObject({ path: join(baseFolder, 'a~b') });
   });
 });

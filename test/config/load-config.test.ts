@@ -3,7 +3,7 @@
  * three nodes. `resolveConfig(text, path)` parses a text as if it had been read from that path.
  */
 
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -95,13 +95,39 @@ describe('loading a configuration', () => {
 
   it.each<[string, (text: string) => Buffer]>([
     ['UTF-16, as PowerShell writes it', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['UTF-16 without a BOM', (text) => Buffer.from(text, 'utf16le')],
     ['UTF-16 with the high byte first', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
     ['UTF-8 with a BOM', (text) => Buffer.from(`\uFEFF${text}`)],
   ])('reads a file encoded as %s', (_, encode) => {
     const file = join(folder, 'c.json');
     writeFileSync(file, encode(JSON.stringify({ ...validConfigJson(), dataDir: './Büro' })));
     expect(loadConfig(file).dataDir).toBe(join(folder, 'Büro'));
+  });
+
+  const loadSavedAs = (encoding: BufferEncoding, text: string) => {
+    writeFileSync(join(folder, 'c.json'), text, encoding);
+    return loadConfig(join(folder, 'c.json'));
+  };
+  const textWith = (keys: object): string => JSON.stringify({ ...validConfigJson(), ...keys });
+
+  it('reads a file with a comment in Windows-1252', () => {
+    expect(loadSavedAs('latin1', `// Büro\n${textWith({})}`).nodes).toHaveLength(3);
+  });
+
+  it.each<[string, BufferEncoding, string]>([
+    ['UTF-16 without a byte order mark', 'utf16le', textWith({})],
+    ['a data folder in Windows-1252', 'latin1', textWith({ dataDir: './Büro' })],
+    ['such a folder below the home folder', 'latin1', textWith({ dataDir: '~/Büro' })],
+    ['a secret file in Windows-1252', 'latin1', textWith({ secretFile: 'Schlüssel' })],
+    ['a value in Windows-1252', 'latin1', textWith({ signUp: 'geöffnet' })],
+    ['a key in Windows-1252', 'latin1', textWith({ größe: 1 })],
+    ["Windows-1252's curly quotes", 'latin1', '{\x93nodes\x94: []}'],
+  ])('names the encoding, and shows no garbled letters, for %s', (_, encoding, text) => {
+    expect(() => loadSavedAs(encoding, text)).toThrow(/^[^\ufffd]*is not UTF-8[^\ufffd]*$/);
+  });
+
+  it('keeps a data folder that exists under a garbled name', () => {
+    mkdirSync(join(folder, 'B\ufffdro'));
+    expect(loadSavedAs('latin1', textWith({ dataDir: 'Büro' })).dataDir).toBe(join(folder, 'B\ufffdro'));
   });
 
   it('accepts the same port on different hosts', () => {

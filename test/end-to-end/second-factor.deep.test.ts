@@ -11,7 +11,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { HOUR_MS, MIB, MINUTE_MS } from '../../src/base/units.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
-import { openFiles, readText } from '../../src/import-export/archive-files.ts';
+import { openFiles } from '../../src/import-export/archive-files.ts';
+import { readText } from '../../src/import-export/archive-text.ts';
 import { SEED, STEP_MS } from '../support/authenticator.ts';
 import { BIN, Command } from '../support/command.ts';
 import { conclave, spawned } from '../support/conclave.ts';

@@ -6,7 +6,8 @@
 import { mkdirSync, symlinkSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { linesOf, openFiles, readText } from '../../src/import-export/archive-files.ts';
+import { openFiles } from '../../src/import-export/archive-files.ts';
+import { linesOf, readText } from '../../src/import-export/archive-text.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import {
   READ_BYTES,

@@ -47,8 +47,6 @@ describe.each([
     ['UTF-8 with a byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
     ['UTF-16LE with a byte order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['UTF-16BE with a byte order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-    ['UTF-16LE', (text) => Buffer.from(text, 'utf16le')],
-    ['UTF-16BE', (text) => Buffer.from(text, 'utf16le').swap16()],
   ])('is decoded if it is %s', async (_name, encode) => {
     // In UTF-16, 上 contains a line feed byte. The text is long enough to span two reads.
     const text = `Grüße上\ufffd${'🎉'.repeat(18_000)}`;
@@ -61,8 +59,10 @@ describe.each([
       (text) => Buffer.from(text, 'latin1'),
       `${location} is not UTF-8.*iconv -f WINDOWS-1252`,
     ],
-    ['UTF-32LE', (text) => utf32(`\ufeff${text}`), 'is UTF-32.*iconv -f UTF-32LE'],
-    ['UTF-32BE', (text) => utf32(text).swap32(), 'is UTF-32.*iconv -f UTF-32BE'],
+    ['UTF-16LE without a byte order mark', (text) => Buffer.from(text, 'utf16le'), 'is not UTF-8'],
+    ['UTF-16BE without one', (text) => Buffer.from(text, 'utf16le').swap16(), 'is not UTF-8'],
+    ['UTF-32LE', (text) => utf32(`\ufeff${text}`), 'is not UTF-8'],
+    ['UTF-32BE', (text) => utf32(text).swap32(), 'is not UTF-8'],
   ])('is refused before anything is stored if it is %s', async (_name, encode, message) => {
     const chat = new Chat();
     const hash = chat.machine.stateHash();

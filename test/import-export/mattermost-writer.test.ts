@@ -6,7 +6,8 @@
 
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { openFiles, readText } from '../../src/import-export/archive-files.ts';
+import { openFiles } from '../../src/import-export/archive-files.ts';
+import { readText } from '../../src/import-export/archive-text.ts';
 import { writeMattermost, type ExportSummary } from '../../src/import-export/mattermost-writer.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
 import { blocking } from '../chat/views/blocking-views.ts';

@@ -398,18 +398,6 @@ describe('reading a Slack export', () => {
     expect(texts.map((text) => /^```\n(?:let a = 1;\n)+```$/.test(text))).toEqual([true, true]);
   });
 
-  it.each([
-    ['営業', 'ëcï╞'],
-    ['büro', 'b├╝ro'],
-    ['büro', 'bÃ¼ro'],
-  ])('finds the folder of %s under the garbled name %s', async (name, folder) => {
-    const archive = await openExport({
-      'channels.json': [{ id: 'C9', name }],
-      [`${folder}/2020-09-13.json`]: [{ user: 'U1', text: 'found', ts: '1600000000.1' }],
-    });
-    expect(await linesIn(archive)).toMatchObject([{ room: name, text: 'found' }]);
-  });
-
   it('drops a duplicate message', async () => {
     const message = { user: 'U1', text: 'once', ts: '1600000000.1' };
     expect(await textsOf(message, message)).toEqual(['once']);

@@ -32,12 +32,16 @@ describe("a Slack channel's folder", () => {
     ['its normalized name', { name: 'büro', name_normalized: 'buro' }, 'buro'],
     ['half-width katakana', { name: 'ガイド', name_normalized: 'ｶﾞｲﾄﾞ' }, 'ｶﾞｲﾄﾞ'],
     ['half-width katakana that the list lacks', { name: 'ガイド' }, 'ｶﾞｲﾄﾞ'],
-    ['a garbled normalized name', { name: 'ガ', name_normalized: 'ｶﾞ' }, '∩╜╢∩╛₧'],
-    ['Shift JIS with the byte of a backslash', { name: 'ソフト' }, 'â/âtâg'],
     ['another case', { name: 'dev' }, 'Dev'],
     ['its ID', { name: 'dev' }, 'C0'],
   ])('is found under %s', async (_, channel, folder) => {
     expect(await read([channel], folder)).toEqual({ found: [`${folder} in ${channel.name}`], report: '' });
+  });
+
+  it('is reported with advice if a zip program has garbled its name', async () => {
+    const { found, report } = await read([{ name: 'büro' }], 'b├╝ro');
+    expect(found).toEqual([]);
+    expect(report).toMatch(/b├╝ro belongs to no room.*import Slack's original zip file/);
   });
 
   it('is kept apart from that of a channel with a similar name', async () => {

@@ -5,6 +5,5 @@ export const ENCODINGS: readonly (readonly [string, (text: string) => Buffer])[]
   ['UTF-8', (text) => Buffer.from(text)],
   ['UTF-8 with a byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
   ['UTF-16LE', (text) => utf16(`\ufeff${text}`)],
-  ['UTF-16LE without a byte order mark', utf16],
   ['UTF-16BE', (text) => utf16(`\ufeff${text}`).swap16()],
 ];

@@ -1,11 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { silence } from '../web/media-bytes.ts';
-import { TEXT_SAMPLES } from '../web/text-samples.ts';
+import { TEXT_SAMPLES, UNDECODABLE_TEXTS, WIDE_TEXTS } from '../web/text-samples.ts';
 
 describe('inspectBytes', () => {
-  it.each(TEXT_SAMPLES)('recognizes %s as text', async (_, bytes) => {
-    expect(await inspectBytes(bytes)).toEqual({ type: 'text/plain', width: null, height: null });
+  it.each([...TEXT_SAMPLES.map(([name, bytes]) => [name, bytes] as const), ...UNDECODABLE_TEXTS])(
+    'recognizes %s as text',
+    async (_, bytes) => {
+      expect(await inspectBytes(bytes)).toEqual({ type: 'text/plain', width: null, height: null });
+    },
+  );
+
+  it.each(WIDE_TEXTS)('does not take %s for a picture or a sound', async (_, bytes) => {
+    expect((await inspectBytes(bytes)).type).toBe('application/octet-stream');
   });
 
   it.each([

@@ -66,7 +66,7 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
   const untilTyped = (text: string): Promise<unknown> =>
     until(`the field has ${text}`, async () => (await field().inputValue()) === text);
 
-  async function sendFile(name: string, content: string): Promise<void> {
+  async function sendFile(name: string, content: string | Buffer): Promise<void> {
     await page
       .locator('input[type=file]')
       .setInputFiles({ name, mimeType: '', buffer: Buffer.from(content) });
@@ -142,6 +142,12 @@ describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chr
     await sendFile('core.log', '\x7fELF\x02\x01\x01\0\0\x04\0\x03');
     await saved('core.log').waitFor();
     await saved('core.log').locator('.file-text').waitFor({ state: 'detached' });
+  });
+
+  it('names the encoding instead of showing the garbled letters of a text file', async () => {
+    await sendFile('excel.csv', Buffer.from('Jörg;Köln', 'latin1'));
+    await saved('excel.csv').getByText('No preview, because the text is not in UTF-8.').waitFor();
+    expect(await saved('excel.csv').textContent()).not.toContain('rg;K');
   });
 
   it('formats the selection by button and shortcut, with undo and one tab stop', async () => {

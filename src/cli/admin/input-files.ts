@@ -1,11 +1,9 @@
 /* Reads the secrets and the lists of recipients that operator commands take, however a person saved them. */
 
-import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { REPLACEMENT_CHARACTER, decodeText } from '../../base/text-encoding.ts';
+import { decodeText, isGarbled } from '../../base/text-encoding.ts';
 import { MIB } from '../../base/units.ts';
-import { decode } from '../../transport/webhooks/webhook-forms.ts';
 import {
   readRecipients,
   withoutDuplicates,
@@ -29,13 +27,8 @@ async function readBytes(file: string): Promise<Buffer> {
 
 /** Reads an external service's secret. No code page is guessed, because nobody would see a wrong guess. */
 export async function readSecret(file: string): Promise<string> {
-  const bytes = await readBytes(file);
-  const text = decodeText(bytes);
-
-  // A replacement character marks bytes that could not be decoded, unless the file is valid UTF-8 and really
-  // contains one.
-  const isGarbled = text.includes('\0') || (text.includes(REPLACEMENT_CHARACTER) && !isUtf8(bytes));
-  if (isGarbled) throw new CliError(`${file} is neither UTF-8 nor UTF-16. Save it as UTF-8.`);
+  const text = decodeText(await readBytes(file));
+  if (isGarbled(text)) throw new CliError(`${file} is not UTF-8. Save it as UTF-8.`);
 
   // The node refuses an empty secret where one is needed. A script may pass one for a service that has none.
   const secret = text.trim();
@@ -46,18 +39,15 @@ export async function readSecret(file: string): Promise<string> {
 /** The first bytes of .xlsx, .ods and .numbers files, and of .xls and .msg files, in hexadecimal. */
 const OFFICE_SIGNATURES = new Set(['504b0304', 'd0cf11e0']);
 
-/** Unlike an HTTP request, a file declares no charset, so `decode` guesses it. */
-const NO_CONTENT_TYPE = '';
-
 async function readListFile(file: string): Promise<RecipientList> {
   const bytes = await readBytes(file);
-  const text = decode(bytes, NO_CONTENT_TYPE);
+  if (OFFICE_SIGNATURES.has(bytes.toString('hex', 0, 4)))
+    return { kind: 'invalid', problem: 'is not a text file. Save it as CSV' };
 
-  if (OFFICE_SIGNATURES.has(bytes.toString('hex', 0, 4)) || text.includes('\0'))
-    return {
-      kind: 'invalid',
-      problem: 'is not a text file in UTF-8, UTF-16 or Windows-1252. Save it as CSV',
-    };
+  // Undecodable letters in names do no harm, and `readRecipients` refuses them in an address. But zeros mean
+  // that no letter was read correctly.
+  const text = decodeText(bytes);
+  if (text.includes('\0')) return { kind: 'invalid', problem: 'is not UTF-8. Save it as "CSV UTF-8"' };
   return text.trim() === '' ? { kind: 'invalid', problem: 'is empty' } : readRecipients(text);
 }
 

@@ -1,10 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { applyEdits, modify } from 'jsonc-parser';
 import { conclaveCommand, shellCommand } from '../../base/shell-command.ts';
-import { decodeText } from '../../base/text-encoding.ts';
 import { formatAddress, formatHost, parseAddress } from '../../config/address.ts';
+import { readText } from '../../config/config-error.ts';
 import { adoptPath, replaceFile } from '../../disk/durable-files.ts';
 import {
   newSecret,
@@ -19,6 +18,7 @@ import {
   readSecretFile,
   writeSecretFile,
 } from '../../secrets/secret-file.ts';
+import { withValue } from '../edit-config.ts';
 import { CliError, EXIT, alignTable, printLines, shellPath, shortPath } from '../output.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
@@ -212,11 +212,8 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
 
 /** Adds `secretFile` to the configuration, and preserves the rest of the hand-written file. */
 function addSecretFileToConfig(file: string): void {
-  const text = decodeText(readFileSync(file));
-  const formattingOptions = { insertSpaces: true, tabSize: 2 };
-  const edits = modify(text, ['secretFile'], `./${SECRET_FILE_NAME}`, { formattingOptions });
   // Write in place, so that the file keeps its owner and permissions.
-  writeFileSync(file, applyEdits(text, edits));
+  writeFileSync(file, withValue(readText(file), ['secretFile'], `./${SECRET_FILE_NAME}`));
   // Throws if the edit has made the file invalid.
   loadConfig(file);
 }

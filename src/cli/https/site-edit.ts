@@ -1,8 +1,9 @@
 /* Edits the text of a configuration for `conclave https`. All other text stays, including comments. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { applyEdits, modify, parse, type JSONPath } from 'jsonc-parser';
+import { parse, type JSONPath } from 'jsonc-parser';
 import { SITE_PORTS, type Site } from '../../config/site.ts';
+import { withValue } from '../edit-config.ts';
 
 interface Written {
   readonly site?: unknown;
@@ -27,7 +28,3 @@ export function withSite(text: string, site: Site | undefined): string {
   const cleaned = obsolete.reduce((json, path) => withValue(json, path, undefined), text);
   return hasSiteChanged ? withValue(cleaned, ['site'], site) : cleaned;
 }
-
-/** A value of undefined removes the key. */
-const withValue = (json: string, path: JSONPath, value: unknown): string =>
-  applyEdits(json, modify(json, path, value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }));

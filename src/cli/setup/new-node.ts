@@ -8,7 +8,7 @@ import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import { applyEdits, modify, parse } from 'jsonc-parser';
+import { parse } from 'jsonc-parser';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import { formatHost, isWildcardHost, type Address } from '../../config/address.ts';
@@ -19,6 +19,7 @@ import { entryOf } from '../../config/load-config.ts';
 import { withoutSitePorts } from '../../config/site.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { withValue } from '../edit-config.ts';
 import { CliError } from '../output.ts';
 import { canListenOn } from '../node/preflight.ts';
 
@@ -187,11 +188,6 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
   const nodesIn = (json: string) => (parse(json) as { nodes: readonly { id: string }[] }).nodes;
   const indexIn = (json: string, id: string | undefined): number =>
     nodesIn(json).findIndex((listed) => listed.id === id);
-  const setNodeAt = (json: string, index: number, value: unknown): string =>
-    applyEdits(
-      json,
-      modify(json, ['nodes', index], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
-    );
 
   const ownIndex = indexIn(text, node.id);
   const entry = entryOf(node);
@@ -199,9 +195,9 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
   // appends.
   const targetIndex = ownIndex === -1 ? indexIn(text, replaced) : ownIndex;
   const isUpToDate = isDeepStrictEqual(nodesIn(text)[ownIndex], entry);
-  const added = isUpToDate ? text : setNodeAt(text, targetIndex, entry);
+  const added = isUpToDate ? text : withValue(text, ['nodes', targetIndex], entry);
 
   // If the replaced node is still listed, delete it by setting it to undefined.
   const replacedIndex = replaced === node.id ? -1 : indexIn(added, replaced);
-  return replacedIndex === -1 ? added : setNodeAt(added, replacedIndex, undefined);
+  return replacedIndex === -1 ? added : withValue(added, ['nodes', replacedIndex], undefined);
 }

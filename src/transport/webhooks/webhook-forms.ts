@@ -5,7 +5,6 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { decodeText } from '../../base/text-encoding.ts';
 import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
 import { channelsInForm, isChannelField } from './webhook-channels.ts';
 import { hookKey } from './webhook-keys.ts';
@@ -77,8 +76,7 @@ function multipartBoundary(text: string, contentType: string): string | null {
  * declared charset is used only if the Unicode reading has garbage in it. The fallback is Windows-1252.
  */
 export function decode(bytes: Buffer, contentType: string): string {
-  // `decodeText` detects UTF-16, and otherwise reads UTF-8.
-  const unicode = decodeText(bytes);
+  const unicode = new TextDecoder(unicodeEncodingOf(bytes)).decode(bytes);
   if (isUtf8(bytes) && !/utf-16/i.test(contentType)) return unicode;
 
   // Garbage is a replacement character, or a control character that UTF-16 leaves when it is read as UTF-8.
@@ -96,6 +94,16 @@ export function decode(bytes: Buffer, contentType: string): string {
     // The declared charset is unknown.
     return decode(bytes, '');
   }
+}
+
+/**
+ * FF FE and FE FF are the byte order marks of UTF-16. Without a mark, a zero byte also indicates UTF-16,
+ * because JSON and forms begin with an ASCII character.
+ */
+function unicodeEncodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
+  return 'utf-8';
 }
 
 /** Matches `name=value`. */

@@ -59,16 +59,24 @@ describe('conclave invitations create', () => {
   const LIST = 'Name;E-Mail;Chefin\r\nJörg;jo@müller.example;boss@example.com\r\nAnn;ann@example.com;\r\n';
 
   // `ENCODINGS` has the Unicode encodings in which a file may be saved, each with a function that encodes.
-  it.each([...ENCODINGS, ['Windows-1252', (text: string) => Buffer.from(text, 'latin1')] as const])(
-    'sends the node only the addresses of a file in %s',
-    async (_, encode) => {
-      expect(await invite('--to-file', save(encode(LIST)))).toMatchObject({
-        exitCode: 0,
-        // An international domain is sent in its ASCII form.
-        bodies: [{ to: 'jo@xn--mller-kva.example,ann@example.com' }],
-      });
-    },
-  );
+  it.each(ENCODINGS)('sends the node only the addresses of a file in %s', async (_, encode) => {
+    expect(await invite('--to-file', save(encode(LIST)))).toMatchObject({
+      exitCode: 0,
+      // An international domain is sent in its ASCII form.
+      bodies: [{ to: 'jo@xn--mller-kva.example,ann@example.com' }],
+    });
+  });
+
+  it('invites the addresses of a list in Windows-1252, unless one of them cannot be decoded', async () => {
+    const inviteAll = (list: string) => invite('--to-file', save(Buffer.from(list, 'latin1')));
+
+    expect((await inviteAll(LIST.replace('müller', 'mueller'))).bodies).toEqual([
+      { to: 'jo@mueller.example,ann@example.com' },
+    ]);
+    const { exitCode, errors, bodies } = await inviteAll(LIST);
+    expect([exitCode, bodies]).toEqual([2, []]);
+    expect(errors).toMatch(/^[^\ufffd]*line 2[^\ufffd]*UTF-8[^\ufffd]*$/);
+  });
 
   it('collects repeated options, and reads each list with its own header', async () => {
     const files = [save('Email,Boss\nc@x.de,z@x.de', 'one'), save('Boss;Email\nz@x.de;a@x.de', 'two')];
@@ -90,6 +98,7 @@ describe('conclave invitations create', () => {
   it.each([
     ['is empty', '\r\n'],
     ['Save it as CSV', 'PK\x03\x04 ann@example.com'],
+    ['is not UTF-8', Buffer.from('ann@example.com', 'utf16le')],
     ['is larger than 4 MB', ' '.repeat(4 * 2 ** 20 + 1)],
   ])('refuses a file with "%s"', async (reason, contents) => {
     const errors = expect.stringContaining(reason);

@@ -42,3 +42,7 @@ describe('the edit of a configuration for HTTPS', () => {
     expect(load(withSite(WITH_OWN_TLS, undefined)).nodes[0]?.clientTls?.port).toBe(6696);
   });
 });
+
+it('withSite refuses to rewrite a comment that could not be decoded', () => {
+  expect(() => withSite(WITH_OWN_TLS.replace('Rack', 'B\ufffdro'), site)).toThrow(/line 2 .* is not UTF-8/);
+});

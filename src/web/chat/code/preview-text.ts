@@ -1,41 +1,55 @@
-/* Turns the first bytes of a file into the text of its preview, whichever program and system wrote them. */
+/* Turns the first bytes of a file into the text of its preview. */
 
-import { decodeWideText, looksLikeText } from '../../../base/text-detection.ts';
-import { decodeLegacyText } from './legacy-encodings.ts';
-import { plainOutput } from './terminal-output.ts';
+import stripAnsi from 'strip-ansi';
+import { looksLikeText } from '../../../base/looks-like-text.ts';
+import { decodeText, strictDecoderFor } from '../../../base/text-encoding.ts';
+
+export type Preview =
+  | { readonly kind: 'text'; readonly text: string; readonly isWhole: boolean }
+  /** The file is text in an encoding that is not read, such as Windows-1252. */
+  | { readonly kind: 'undecodable' }
+  | { readonly kind: 'binary' };
+
+/** A crash or a rotation leaves such a run in a log. UTF-32 has at most three zeros in a row. */
+// oxlint-disable-next-line no-control-regex
+const RUN_OF_ZEROS = /\0{4,}/g;
+
+/** @param isWhole false if the file continues, so that `bytes` may end inside a character. */
+export function previewOf(bytes: Uint8Array, isWhole: boolean, extension: string): Preview {
+  if (!looksLikeText(decodeText(bytes))) return { kind: 'binary' };
+
+  let text: string;
+  try {
+    // With `stream`, the decoder keeps back a character that is cut off, instead of throwing.
+    text = strictDecoderFor(bytes).decode(bytes, { stream: !isWhole }).replaceAll(RUN_OF_ZEROS, '');
+  } catch {
+    return { kind: 'undecodable' };
+  }
+
+  // UTF-16 without a byte order mark is often valid UTF-8, with a zero beside each letter.
+  if (text.includes('\0')) return { kind: 'undecodable' };
+  return { kind: 'text', text: linesOf(stripAnsi(text), extension).map(asOnScreen).join('\n'), isWhole };
+}
 
 /**
- * Returns the text to show; null for binary data.
- * @param isWhole false if the file continues, so that `bytes` may end within a character.
+ * A carriage return without a line feed has two uses. A progress bar redraws its line after it, and some Mac
+ * programs end each line with it. A log has line feeds too, either between lines or after a last `100%`.
  */
-export function previewText(bytes: Uint8Array, isWhole: boolean, extension: string): string | null {
-  const text = decodeWideText(bytes) ?? decodeNarrowText(bytes, isWhole);
-  if (!looksLikeText(text)) return null;
-
-  // A progress bar redraws its line after a carriage return. But some Mac programs end every line with one.
-  // It redraws only if the text also has line feeds, either between lines or after a percentage.
+function linesOf(text: string, extension: string): readonly string[] {
   const isTable = extension === 'csv' || extension === 'tsv';
-  const isReturnLineBreak = isTable || !/\n.|\d%[^%\r\n]*\r?\n/.test(text);
-  return plainOutput(isReturnLineBreak ? text.replace(/\r{1,2}\n|\r/g, '\n') : text);
+  const isLog = !isTable && /\n.|\d%[^%\r\n]*\r?\n/.test(text);
+  return text.split(isLog ? '\n' : /\r{1,2}\n|\r|\n/);
 }
 
-/** Decodes UTF-8 or a legacy encoding. */
-function decodeNarrowText(bytes: Uint8Array, isWhole: boolean): string {
-  const utf8 = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes, { stream: !isWhole });
-  const text = isMostlyValid(utf8) ? utf8.replace(/^\ufeff/, '') : decodeLegacyText(bytes);
+/** The control characters that programs put between fields. */
+// oxlint-disable-next-line no-control-regex
+const FIELD_SEPARATOR = /[\x01\v\x1c-\x1f]/g;
 
-  // PowerShell's `>>` appends UTF-16 to any file, which puts a zero after each ASCII character.
-  // oxlint-disable-next-line no-control-regex
-  return text.replace(/(?:[^\0]\0){3,}/g, (run) => run.replaceAll('\0', ''));
-}
+/** Returns what a terminal would leave of a line: its last drawing, without control characters. */
+function asOnScreen(line: string): string {
+  const lastDrawing = line.split('\r').findLast((drawing) => drawing !== '') ?? '';
 
-/** Tells damaged UTF-8 from other encodings, which form a valid character by chance, but rarely a word. */
-function isMostlyValid(utf8: string): boolean {
-  const runs = utf8.match(/\P{ASCII}+/gu) ?? [];
-  const damagedRuns = runs.filter((run) => run.includes('\ufffd')).length;
-  if (utf8.startsWith('\ufeff') || damagedRuns <= runs.length / 2) return true;
-
-  // A script without spaces may have only one run.
-  const errors = utf8.split('\ufffd').length - 1;
-  return errors <= runs.join('').length / 4;
+  // Each backspace deletes a character. `man` writes a bold letter twice, with a backspace between.
+  const shown = lastDrawing.split('\b').reduce((before, after) => before.slice(0, -1) + after);
+  return shown.replaceAll(FIELD_SEPARATOR, ' ').replaceAll(/(?!\t)\p{Cc}/gu, '');
 }

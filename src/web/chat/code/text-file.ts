@@ -3,6 +3,7 @@
 import type { FileAddress } from '../../../chat/text/file-address.ts';
 import { isLanguage } from '../../../chat/text/languages.ts';
 import { loadFileTools } from '../session/load-file-tools.ts';
+import type { Preview } from './preview-text.ts';
 
 /** The most bytes that are read of a file. */
 const MAX_BYTES = 16_384;
@@ -31,9 +32,7 @@ export function isTextFile({ name, type, bytes, width, isGone }: FileAddress): b
   return !isPicture && !isVideo && (PLAIN_EXTENSIONS.has(extension) || isLanguage(extension));
 }
 
-export type Beginning =
-  | { readonly kind: 'text'; readonly text: string; readonly isWhole: boolean }
-  | { readonly kind: 'binary' | 'unreachable' };
+export type Beginning = Preview | { readonly kind: 'unreachable' };
 
 /** Reads a file's beginning from the first of its addresses that serves it. */
 export async function readBeginning(addresses: readonly string[], extension = ''): Promise<Beginning> {
@@ -73,6 +72,5 @@ async function decode(bytes: Uint8Array, extension: string): Promise<Beginning> 
   if (tools === null) return { kind: 'unreachable' };
 
   const isWhole = bytes.length <= MAX_BYTES;
-  const text = tools.previewText(bytes.subarray(0, MAX_BYTES), isWhole, extension);
-  return text === null ? { kind: 'binary' } : { kind: 'text', text, isWhole };
+  return tools.previewOf(bytes.subarray(0, MAX_BYTES), isWhole, extension);
 }

@@ -33,8 +33,9 @@ export function TextPreview(props: TextPreviewProps): JSX.Element {
   const rows = usePreviewRows(block, file, beginning?.kind === 'text' ? size.rows : null);
 
   const renderContent = (): JSX.Element => {
-    if (beginning?.kind !== 'text')
-      return <p dir="auto">{say(beginning === null ? 'loading' : 'textNotReachable')}</p>;
+    if (beginning === null) return <p dir="auto">{say('loading')}</p>;
+    if (beginning.kind === 'undecodable') return <p dir="auto">{say('textNotUtf8')}</p>;
+    if (beginning.kind !== 'text') return <p dir="auto">{say('textNotReachable')}</p>;
 
     const { text, isWhole } = beginning;
     const isLong = !isWhole || size.wraps || size.rows > rows;
@@ -49,10 +50,12 @@ export function TextPreview(props: TextPreviewProps): JSX.Element {
     );
   };
 
+  // The notice about the encoding is as high as its words, whatever the size of the file.
+  const isFolded = !isUnfolded && beginning?.kind !== 'undecodable';
   return (
     <div
       ref={block}
-      class={`code-block file-text ${isUnfolded ? '' : 'folded'}`}
+      class={`code-block file-text ${isFolded ? 'folded' : ''}`}
       style={{ '--rows': rows }}
       dir="ltr"
     >

@@ -333,6 +333,7 @@ export const texts: Language['texts'] = {
   showAll: 'Alles anzeigen',
   showLess: 'Weniger anzeigen',
   textNotReachable: 'Die Datei ist gerade nicht erreichbar.',
+  textNotUtf8: 'Keine Vorschau, weil der Text nicht in UTF-8 gespeichert ist. Zum Lesen die Datei herunterladen.',
   fileGoesOn: 'Die Datei geht weiter. Lade sie herunter, um den Rest zu sehen.',
   formatting: 'Formatierung',
   showFormatting: 'Formatierung einblenden',

@@ -340,6 +340,7 @@ export const texts = {
   showAll: 'Show all',
   showLess: 'Show less',
   textNotReachable: 'The file can’t be loaded right now.',
+  textNotUtf8: 'No preview, because the text is not in UTF-8. Download the file to read it.',
   fileGoesOn: 'The file goes on. Download it to see the rest.',
   formatting: 'Formatting',
   showFormatting: 'Show formatting',

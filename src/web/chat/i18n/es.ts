@@ -333,6 +333,7 @@ export const texts: Language['texts'] = {
   showAll: 'Mostrar todo',
   showLess: 'Mostrar menos',
   textNotReachable: 'El archivo no está disponible ahora mismo.',
+  textNotUtf8: 'No hay vista previa porque el texto no está en UTF-8. Descarga el archivo para leerlo.',
   fileGoesOn: 'El archivo continúa. Descárgalo para ver el resto.',
   formatting: 'Formato',
   showFormatting: 'Mostrar formato',

@@ -333,6 +333,7 @@ export const texts: Language['texts'] = {
   showAll: 'Tout afficher',
   showLess: 'Afficher moins',
   textNotReachable: 'Le fichier est injoignable pour le moment.',
+  textNotUtf8: 'Pas d’aperçu, car le texte n’est pas en UTF-8. Téléchargez le fichier pour le lire.',
   fileGoesOn: 'Le fichier continue. Téléchargez-le pour voir la suite.',
   formatting: 'Mise en forme',
   showFormatting: 'Afficher la mise en forme',

@@ -3,5 +3,5 @@
  * page's state or texts. `load-file-tools.ts` loads it.
  */
 
-export { previewText } from '../code/preview-text.ts';
+export { previewOf } from '../code/preview-text.ts';
 export { prepare } from './prepare-file.ts';

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { extensionOf, isTextFile, readBeginning } from '../../../../src/web/chat/code/text-file.ts';
 import { picture } from '../../media-bytes.ts';
-import { TEXT_SAMPLES, TEXTS_WITH_ZEROS } from '../../text-samples.ts';
+import { TEXT_SAMPLES, TEXTS_WITH_ZEROS, UNDECODABLE_TEXTS, WIDE_TEXTS } from '../../text-samples.ts';
 
 const FILE = { id: '', name: 'a.log', bytes: 9, type: 'application/octet-stream', width: null, height: null };
 
@@ -28,7 +28,6 @@ describe('readBeginning', () => {
     ['UTF-8', Buffer.from('\ufeffGrüße')],
     ['UTF-16LE', Buffer.from('\ufeffGrüße', 'utf16le')],
     ['UTF-16BE', Buffer.from('\ufeffGrüße', 'utf16le').swap16()],
-    ['Windows-1252', Buffer.from('Grüße', 'latin1')],
   ])('decodes %s', async (_, bytes) => {
     vi.stubGlobal('fetch', async () => new Response(bytes));
     expect(await readBeginning(['n1'])).toEqual({ kind: 'text', text: 'Grüße', isWhole: true });
@@ -37,6 +36,16 @@ describe('readBeginning', () => {
   it.each([...TEXT_SAMPLES, ...TEXTS_WITH_ZEROS])('reads %s', async (name, bytes, text) => {
     vi.stubGlobal('fetch', async () => new Response(Uint8Array.from(bytes)));
     expect(await readBeginning(['n1'], extensionOf(name))).toEqual({ kind: 'text', text, isWhole: true });
+  });
+
+  it.each([...UNDECODABLE_TEXTS, ...WIDE_TEXTS])('shows no garbled letters of %s', async (name, bytes) => {
+    vi.stubGlobal('fetch', async () => new Response(Uint8Array.from(bytes)));
+    expect(await readBeginning(['n1'], extensionOf(name))).toEqual({ kind: 'undecodable' });
+  });
+
+  it('drops half an emoji at the cut of a file in UTF-16', async () => {
+    vi.stubGlobal('fetch', async () => new Response(Buffer.from(`\ufeff${'🐱'.repeat(5_000)}`, 'utf16le')));
+    expect(await readBeginning(['n1'])).toEqual({ kind: 'text', text: '🐱'.repeat(4_095), isWhole: false });
   });
 
   it('recognizes binary content', async () => {
