@@ -119,24 +119,32 @@ const tooManyWaiting = (): HookError =>
   new HookError('rate-limited', 'Nothing was done: too many requests are waiting at this node.');
 
 /**
+ * The phases of a request, in order. While it waits for the cluster, evicting it would free nothing. It is
+ * then "pinned": other requests cannot evict it, and only its own growth can.
+ */
+const PHASES = {
+  checkingCode: { isPinned: true },
+  /** Its body arrives, and waits for its turn to be parsed. */
+  reading: { isPinned: false },
+  posting: { isPinned: true },
+  /** Only for a form that may have files, while they are stored. */
+  streaming: { isPinned: false },
+} as const;
+
+/**
  * The memory of one request, from its arrival to its response. It counts in its lane's queue. If it grows
  * beyond a bound, it evicts the largest request of the largest owner, which may be itself.
- *
- * While a request waits for the cluster, evicting it would free nothing. It is then "pinned": other requests
- * cannot evict it, and only its own growth can. A request goes through these phases:
- * 1. From the constructor on, its code is checked. It is pinned.
- * 2. During `read`, its body arrives and waits to be parsed. It is not pinned.
- * 3. After `read`, it is parsed and posted. It is pinned.
- * 4. For a form that may have files, `beginStreaming` follows, and they are stored. It is not pinned.
  */
 export class WaitingBody {
   /** Rejects with a `HookError` if the request has to make room for others. */
   readonly evicted: Promise<never>;
   readonly #lane: Lane;
   readonly #request: LaneRequest;
+  /** Resolves when the lane lets the route parse the body. */
+  readonly #turn = Promise.withResolvers<void>();
   /**
    * The bytes that the request is known to hold: its head, and what `add` has counted. This is its size in
-   * the queue, except in phase 1, when that also has an estimate for the unread body.
+   * the queue, except in `checkingCode`, when that also has an estimate for the unread body.
    */
   #heldBytes: number;
 
@@ -145,31 +153,31 @@ export class WaitingBody {
    * @throws {HookError} if there is no room.
    */
   constructor(lane: Lane, owner: string, { raw }: FastifyRequest, unread: number) {
-    let reject: (error: HookError) => void;
-    this.evicted = new Promise((_, rejectEvicted) => (reject = rejectEvicted));
+    const { promise, reject } = Promise.withResolvers<never>();
+    this.evicted = promise;
     this.evicted.catch(() => undefined);
 
     this.#lane = lane;
     this.#request = {
       bodyBytes: 0,
-      start: () => undefined,
+      start: this.#turn.resolve,
       evict: () => {
         this.release();
         reject(tooManyWaiting());
       },
     };
 
-    // Phase 1.
     this.#heldBytes = headBytes(raw);
     if (!lane.queue.add(this.#request, { owner }, this.#heldBytes + unread)) throw tooManyWaiting();
-    lane.queue.setPinned(this.#request, true);
+    this.#enter('checkingCode');
   }
 
   /** Reads chunks until they end or exceed `maxBytes`, and resolves when it is their turn to be parsed. */
   async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
-    // Phase 2. From here on, the chunks count instead of the estimate of what Node has buffered.
+    this.#enter('reading');
+
+    // From here on, the chunks count instead of the estimate of what Node has buffered.
     const { queue } = this.#lane;
-    queue.setPinned(this.#request, false);
     queue.resize(this.#request, this.#heldBytes);
 
     const chunks: Buffer[] = [];
@@ -190,23 +198,17 @@ export class WaitingBody {
     }
     if (!queue.has(this.#request)) throw tooManyWaiting();
 
-    // Wait in the lane, which calls `start` when it is this body's turn.
-    await unlessEvicted(
-      new Promise<void>((start) => {
-        this.#request.bodyBytes = bytes;
-        this.#request.start = start;
-        this.#lane.awaitTurn(this.#request);
-      }),
-    );
+    this.#request.bodyBytes = bytes;
+    this.#lane.awaitTurn(this.#request);
+    await unlessEvicted(this.#turn.promise);
 
-    // Phase 3.
-    queue.setPinned(this.#request, true);
+    this.#enter('posting');
     return Buffer.concat(chunks);
   }
 
-  /** Begins phase 4. Streaming may take long, so the body ends its turn, which would hold up others. */
+  /** Streaming may take long, so the body ends its turn, which would hold up others. */
   beginStreaming(): void {
-    this.#lane.queue.setPinned(this.#request, false);
+    this.#enter('streaming');
     this.#lane.endTurn(this.#request);
   }
 
@@ -219,6 +221,10 @@ export class WaitingBody {
   release(): void {
     this.#lane.queue.delete(this.#request);
     this.#lane.endTurn(this.#request);
+  }
+
+  #enter(phase: keyof typeof PHASES): void {
+    this.#lane.queue.setPinned(this.#request, PHASES[phase].isPinned);
   }
 }
 
