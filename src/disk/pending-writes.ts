@@ -1,6 +1,7 @@
 /**
- * Counts for how many ticks writes have waited for a disk. Ticks are counted instead of the time, because a
- * process that was paused has not yet seen which of its writes have finished.
+ * Measures how long writes wait for a disk, for `StallWatch`, which calls `tick` twice a second. It counts
+ * ticks instead of reading a clock. After a pause of the process, a clock would show a long wait for writes
+ * that have in fact finished.
  */
 export class PendingWrites {
   /** The tick in which each pending write began, oldest first. */

@@ -1,6 +1,13 @@
 /*
  * Notices a disk that hangs. Such a disk reports no error, and its node still answers heartbeats and requests
  * from memory. The log's own writes show the hang, and a probe takes their place while the chat is idle.
+ *
+ *     a write has waited   and then
+ *     1.5 s                the disk is no longer "prompt"
+ *     3 s                  the node asks whether any peer's disk is prompt
+ *     3.5 s                the disk is "overdue"; with a prompt peer, the node "steps back"
+ *     5 s                  the disk is "stalled", and work that needs it is refused
+ *     20 s                 the node steps back even without a prompt peer, so that an outside check fails
  */
 
 import type { DiskProbe } from './disk-probe.ts';
@@ -9,13 +16,12 @@ import type { PendingWrites } from './pending-writes.ts';
 const TICK_MS = 500;
 /** The disk is probed after this long without a write. */
 const PROBE_TICKS = 1_000 / TICK_MS;
+/** Lower than `ASK_PEERS_TICKS`, so that disks that slow down together do not see each other as prompt. */
+const PROMPT_TICKS = 1_500 / TICK_MS;
+const ASK_PEERS_TICKS = 3_000 / TICK_MS;
 /** With the pause before a probe, a node is no longer ready less than five seconds after its disk hangs. */
 const OVERDUE_TICKS = 3_500 / TICK_MS;
 const STALLED_TICKS = 5_000 / TICK_MS;
-/** When all disks slow down at once, each has waited this long before any asks its peers. */
-const PROMPT_TICKS = 1_500 / TICK_MS;
-const ASK_PEERS_TICKS = OVERDUE_TICKS - 1;
-/** After this long, a node serves nobody even if no peer is better off, so that an outside check fails. */
 const GIVE_UP_TICKS = 20_000 / TICK_MS;
 
 /** What the parts of a node need to know about a disk that hangs. */
@@ -31,7 +37,7 @@ export class DiskStalledError extends Error {
 }
 
 export class StallWatch {
-  /** Resolves soon with whether any peer's disk `isPrompt`. */
+  /** Resolves within a second with whether any peer's disk `isPrompt`. `node/peer-disks.ts` sets it. */
   askPeers: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #writes: PendingWrites;
   readonly #probe: Pick<DiskProbe, 'write' | 'close'>;
@@ -63,7 +69,7 @@ export class StallWatch {
 
   /**
    * Whether users should go to another node. A slow node is better than none, so that needs a peer with a
-   * prompt disk. It does not wait for the stall, because a proxy checks repeatedly.
+   * prompt disk. It begins before the stall, because a proxy needs several failed checks to react.
    */
   get shouldStepBack(): boolean {
     return (this.isOverdue && this.#hasPromptPeer) || this.#writes.waitTicks >= GIVE_UP_TICKS;
@@ -110,7 +116,7 @@ export class StallWatch {
     const writes = this.#writes;
     writes.tick();
 
-    // The end of the hung write proves little, because the next may take as long.
+    // A stall does not end with the hung write, because the next may take as long. It needs a timely write.
     const hasRecovered = Math.max(writes.lastWriteTicks, writes.waitTicks) < OVERDUE_TICKS;
     this.#isStalled = this.#isStalled ? !hasRecovered : writes.waitTicks >= STALLED_TICKS;
 
@@ -122,7 +128,10 @@ export class StallWatch {
     if (this.#isStalled || writes.waitTicks >= ASK_PEERS_TICKS) void this.#compareWithPeers();
     else this.#hasPromptPeer = false;
 
-    if (writes.idleTicks >= PROBE_TICKS) void this.#probe.write().then(writes.begin());
+    if (writes.idleTicks >= PROBE_TICKS) {
+      const finish = writes.begin();
+      void this.#probe.write().then(finish);
+    }
   }
 
   async #compareWithPeers(): Promise<void> {

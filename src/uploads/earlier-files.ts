@@ -1,8 +1,14 @@
+/*
+ * Restores the ages of the uploads that a node finds on its disk when it starts. `FileKeeper` deletes a file
+ * that no message refers to after a day, and at first counts that day from the start of the process. A file's
+ * modification time gives its true age, but the date may be wrong after a boot. So the times wait here until
+ * the node trusts its date.
+ */
+
 import { isInFuture, type FileClock } from './file-clock.ts';
 import type { FileFolder, HeldFile } from './file-folder.ts';
 import { KEEP_UNREFERENCED_MS, type FileKeeper } from './file-keeper.ts';
 
-/** The files that an earlier process has left, until their modification times can be turned into ages. */
 export class EarlierFiles {
   readonly #folder: FileFolder;
   readonly #keeper: FileKeeper;
@@ -25,17 +31,21 @@ export class EarlierFiles {
     return files.filter(isRecent).map(({ id }) => id);
   }
 
-  /** This process has written the file again. */
+  /** Call this when the file is written again, which makes its old time meaningless. */
   forget(id: string): void {
     this.#modifiedAtMs.delete(id);
   }
 
-  /** Gives the keeper the files' ages at once. Resolves when wrong dates are corrected on the disk. */
-  async restoreAges(settledMs: number): Promise<void> {
-    const nowMs = this.#clock.monotonicMs();
+  /**
+   * Tells the keeper at once when each file arrived. Resolves when wrong dates are corrected on the disk.
+   * @param dateMs the present date, which the node now trusts.
+   */
+  async restoreAges(dateMs: number): Promise<void> {
+    const monotonicMs = this.#clock.monotonicMs();
     const misdated: string[] = [];
     for (const [id, modifiedAtMs] of this.#modifiedAtMs) {
-      if (!isInFuture(modifiedAtMs, settledMs)) this.#keeper.backdate(id, nowMs - (settledMs - modifiedAtMs));
+      const ageMs = dateMs - modifiedAtMs;
+      if (!isInFuture(modifiedAtMs, dateMs)) this.#keeper.backdate(id, monotonicMs - ageMs);
       else if (!this.#keeper.isReferenced(id)) misdated.push(id);
     }
     this.#modifiedAtMs.clear();
@@ -43,7 +53,6 @@ export class EarlierFiles {
     // A file from the future may have been uploaded just now, so it gets a whole day. The new date keeps the
     // next restart from granting another.
     const folder = this.#folder;
-    for (const id of misdated)
-      await folder.writeQueue.run(() => folder.setDate(folder.pathOf(id), settledMs));
+    for (const id of misdated) await folder.writeQueue.run(() => folder.setDate(folder.pathOf(id), dateMs));
   }
 }
