@@ -1,9 +1,10 @@
 /*
- * Applies and checks `--same`, which names the existing accounts that belong to people of the export.
+ * Applies and checks `conclave import --same`, which names the existing accounts that belong to people of the
+ * export.
  *
- * An undo keeps all accounts. So if an earlier import has given ann the new account `ann2`, that "duplicate"
- * still has her origin, the key that links an account to the export. It must give up the origin before `ann`
- * can get it.
+ * An account is linked to a person by its "origin": the workspace and the person's ID in the export, such as
+ * `slack T0001 U0042`. Suppose that `ann` existed, so a first import created `ann2` with that origin. An undo
+ * keeps all accounts. So before `--same ann` can link `ann`, the "duplicate" `ann2` must give up the origin.
  */
 
 import { visibleText } from '../chat/text/visible-text.ts';
@@ -26,27 +27,30 @@ export const unlinkedOrigin = ({ account }: KnownPerson): string => `unlinked ${
 
 /** Finds the accounts of an earlier import that the accounts with these names replace. */
 export function findDuplicates(
-  opened: Archive,
+  archive: Archive,
   facts: Pick<ImportFacts, 'people'>,
   samePersonNames: readonly string[],
 ): readonly Duplicate[] {
-  const archive = withReusedNames(opened, facts, samePersonNames);
-  const byOrigin = new Map(facts.people.map((it) => [it.origin, it]));
-  const holders = holdersOfUsernames(facts.people);
   const names = new Set(samePersonNames.map((name) => name.toLowerCase()));
-  const confirmed = facts.people.filter(({ name }) => names.has(name.toLowerCase()));
+  const namedAccounts = facts.people.filter(({ name }) => names.has(name.toLowerCase()));
+
+  // In Mattermost, a person's ID is their username, which can change hands. Several accounts have then held
+  // it, and the later ones have a suffix in their origin.
+  const holders = holdersOfUsernames(facts.people);
+  const withSuffixes = withReusedNames(archive, facts, samePersonNames);
+  const accountsByOrigin = new Map(facts.people.map((it) => [it.origin, it]));
+
+  const canBelongTo = (person: ArchivePerson, account: KnownPerson): boolean => {
+    const isFromWorkspace = account.origin.startsWith(`${archive.origin} `);
+    if (isFromWorkspace) return holders.get(originOf(archive, person))?.includes(account) === true;
+    return account.name.toLowerCase() === preferredAccountName(person).toLowerCase();
+  };
 
   return archive.people.flatMap((person) => {
-    const account = byOrigin.get(originOf(archive, person));
-    if (account === undefined || confirmed.includes(account)) return [];
+    const account = accountsByOrigin.get(originOf(withSuffixes, person));
+    if (account === undefined || namedAccounts.includes(account)) return [];
 
-    // An account from this workspace can be the person's only if it had their username. Others need the name.
-    const ownName = preferredAccountName(person).toLowerCase();
-    const replacement = confirmed.find((it) =>
-      it.origin.startsWith(`${archive.origin} `)
-        ? holders.get(originOf(opened, person))?.includes(it)
-        : it.name.toLowerCase() === ownName,
-    );
+    const replacement = namedAccounts.find((it) => canBelongTo(person, it));
     return replacement === undefined ? [] : [{ person, account, replacedBy: replacement.name }];
   });
 }
@@ -84,6 +88,7 @@ export function duplicateProblems(
   { rooms }: Pick<ImportFacts, 'rooms'>,
 ): readonly string[] {
   const imported = rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
+  // `--undo` removes every room that still ends with an imported message.
   const isUndone = !imported.some(endsWithImport);
 
   // Unlike a room, a direct or group conversation cannot change its participants.

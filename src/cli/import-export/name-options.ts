@@ -22,7 +22,7 @@ import { refuseBothRoles } from './guest-options.ts';
 export interface NameOptions {
   /** The existing accounts that belong to the people of the same names in the export, or `nobody`. */
   readonly same?: string;
-  /** The export's guests who get an account, or `all`. */
+  /** The export's guests who get a member's account, or `all`. */
   readonly guests?: string;
   /** The people who get a guest's account, or `all` for the export's guests whom `guests` does not name. */
   readonly asGuests?: string;
@@ -52,32 +52,35 @@ export const splitNames = (list = ''): readonly string[] =>
  * @throws {CliError} if an option lists a name that would have no effect.
  */
 export function planImport(
-  opened: Archive,
+  exported: Archive,
   cluster: ImportFacts | null,
   options: NameOptions,
 ): PlannedImport {
   const same = samePersonNames(options);
-  const guests = splitNames(options.guests);
+  const asMembers = splitNames(options.guests);
   const asGuests = splitNames(options.asGuests);
-  refuseBothRoles(guests, asGuests);
+  refuseBothRoles(asMembers, asGuests);
 
-  // Match an earlier import: reuse its origin, and detect people who now get another account.
-  const matched = withEarlierOrigin(opened, cluster ?? NO_FACTS);
-  const duplicates = findDuplicates(matched, cluster ?? NO_FACTS, same);
-  const facts = cluster === null ? NO_FACTS : afterUnlinking(cluster, duplicates);
-  const archive = withOpenRooms(withReusedNames(matched, facts, same), facts, splitNames(options.open));
+  // An earlier import may have given ann the new account `ann2`. With `--same ann`, that is a "duplicate",
+  // which the import will unlink from the export. So the plan starts from the state after that.
+  const before = cluster ?? NO_FACTS;
+  const recognized = withEarlierOrigin(exported, before);
+  const duplicates = findDuplicates(recognized, before, same);
+  const after = cluster === null ? NO_FACTS : afterUnlinking(cluster, duplicates);
 
+  const archive = withOpenRooms(withReusedNames(recognized, after, same), after, splitNames(options.open));
   const takeNames = options.takeNames === true;
-  const plan = planFor(archive, facts, { samePersonNames: same, guests, asGuests, takeNames });
-  refuse('--guests', guestNameProblems(guests, archive, plan));
+  const plan = planFor(archive, after, { samePersonNames: same, guests: asMembers, asGuests, takeNames });
+
+  refuse('--guests', guestNameProblems(asMembers, archive, plan));
   refuse('--as-guests', guestNameProblems(asGuests, archive, plan));
   if (cluster === null) return { archive, plan, duplicates };
 
-  // The origins of earlier conversations have the IDs that people had with their duplicates.
-  const asImported = withReusedNames(matched, cluster, same);
+  // The cluster knows a direct conversation by the IDs that its participants had before the unlinking.
+  const withEarlierIds = withReusedNames(recognized, before, same);
   refuse('--same', [
-    ...sameNameProblems(same, plan, facts),
-    ...duplicateProblems(duplicates, asImported, facts),
+    ...sameNameProblems(same, plan, after),
+    ...duplicateProblems(duplicates, withEarlierIds, after),
   ]);
   return { archive, plan, duplicates };
 }
@@ -124,7 +127,7 @@ function withOpenRooms(
       continue;
     }
 
-    // An import sets who may join only when it completes a room (`isComing`), and never opens one later.
+    // An import decides who may join a room only once, as it completes it. `isComing` is true until then.
     const existing = facts.rooms.find(({ origin }) => origin === originOf(archive, room));
     if (existing?.isComing === false && existing.access?.entry === 'invited')
       problems.push(`${existing.name} is already here, and by invitation. Its owner can open it.`);
