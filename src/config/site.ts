@@ -17,11 +17,14 @@ export const ADDRESS_UNIT = 'conclave-address@';
 const nameError = 'must be a host name in lower case, such as chat.example.com';
 const addressError = 'must be an IP address, such as 192.0.2.10';
 
+/** Lower case, with a letter in the last label. It matches `chat.example.com`, but not `192.0.2.10`. */
+const LOWER_CASE_NAME = /^[a-z0-9.-]*[a-z][a-z0-9-]*$/;
+
 export const SiteSchema = z
   .strictObject({
     name: z
       .string({ error: nameError })
-      .refine((name) => z.hostname().safeParse(name).success && /^[a-z0-9.-]*[a-z][a-z0-9-]*$/.test(name), {
+      .refine((name) => z.hostname().safeParse(name).success && LOWER_CASE_NAME.test(name), {
         error: nameError,
       })
       .describe(
@@ -59,7 +62,7 @@ export function withSitePorts(node: NodeConfig, site: Site | undefined): NodeCon
   };
 }
 
-/** The node as its entry in a file describes it. */
+/** Undoes `withSitePorts`. Only the addresses from `siteAddress` have `listensEverywhere`. */
 export function withoutSitePorts(node: NodeConfig): NodeConfig {
   const written = Object.entries(node).filter(([, value]) => Object(value).listensEverywhere !== true);
   return Object.fromEntries(written) as unknown as NodeConfig;

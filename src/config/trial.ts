@@ -1,6 +1,6 @@
 /*
  * A cluster without a secret is a trial. Its nodes cannot authenticate each other, so it must stay on one
- * machine: every address is on loopback, and no `publicUrl` invites a proxy.
+ * machine: every address is on loopback, and there is no `publicUrl`, which would imply a proxy.
  */
 
 import { formatAddress, parseAddress } from './address.ts';
@@ -39,11 +39,14 @@ export function addressBeyondLoopback(node: NodeAddresses): string | null {
   return `the ${endpoint} address of ${node.id} (${node[endpoint]}) is not on loopback`;
 }
 
-/** Says in a clause why a cluster needs the secret that it lacks; null if it has one, or is a trial. Pure. */
+/**
+ * Says why a cluster without a secret may not run as a trial, in a clause that follows "because". Returns
+ * null if it may, or if it has a secret. Pure.
+ */
 export function whySecretIsNeeded(config: ClusterConfig, stored: StoredSetup = {}): string | null {
   if (!isTrial(config)) return null;
 
-  // A member that the file lists moves to the file's addresses, whatever the log still says.
+  // The stored addresses count only for members that the file omits. The others move to those in the file.
   const unlisted = (stored.members ?? []).filter(({ id }) => config.nodes.every((node) => node.id !== id));
   const configured = config.nodes.map((node): NodeAddresses => {
     const addresses = ENDPOINTS.map((name) => [name, node[name] && formatAddress(node[name])]);
@@ -72,11 +75,12 @@ export class SecretNeededError extends Error {
   constructor({ file, origin, dataDirSource, fault }: ClusterConfig, why: string) {
     const sentences = [
       `the cluster has no secret, but needs one, because ${why}.`,
-      // With a `fault`, these are the last valid settings, and the file may name a secret already.
+      // If the file has an error, the node uses its last valid settings. The file may name a secret already.
       fault !== undefined && `Correct the configuration first: ${fault}`,
-      // `secret new` does not edit the built-in configuration, and knows nothing of `joined.json`.
+      // The node uses the built-in configuration, which `secret new` does not edit.
       dataDirSource === 'folder' && `Copy ${file} to the current folder.`,
       `${SECRET_STEPS}.`,
+      // A node that has joined uses `joined.json`, which `secret new` does not edit either.
       origin === 'joined' &&
         `Before this node starts, set secretFile in ${file} to the secret's absolute path.`,
     ];

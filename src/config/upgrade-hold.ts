@@ -1,9 +1,10 @@
 /*
- * The hold on the automatic switch of the rules. It is stored among the shared settings, so it is part of
- * every snapshot and backup, and release 1.2.0 keeps it without reading it. `conclave settings` hides it.
+ * `conclave upgrade --hold` keeps a cluster from switching to a newer version of the chat's rules by itself.
+ * That hold is stored as a shared setting, so it is part of every snapshot and backup. Release 1.2.0 keeps it
+ * without reading it, and `conclave settings` hides it.
  */
 
-/** Its value is the version at which the cluster stays. So `conclave upgrade` ends the hold too. */
+/** The setting's value is the version at which the cluster stays. So a switch by hand ends the hold too. */
 export const UPGRADE_HOLD = 'upgradeHold';
 
 /** @param stored the shared settings, each as a JSON text. */

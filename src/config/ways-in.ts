@@ -1,7 +1,11 @@
 import type { GuestFields } from '../chat/text/other-guests.ts';
 
-/** Who can get a login. A field is missing if that is unknown. */
+/**
+ * The ways to get into an account, as `GET /registration` reports them. `conclave doctor` warns of those that
+ * admit strangers, or let a guest become a member. A field is missing if it is unknown.
+ */
 export interface WaysIn {
+  /** The sign-up mode, such as `open` or `invited`. */
   readonly registration?: string | undefined;
   /** The names of some unbanned accounts that have no password. */
   readonly withoutPassword?: readonly string[] | undefined;

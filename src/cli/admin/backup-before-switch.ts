@@ -1,6 +1,7 @@
 /*
- * The hidden command that a leader runs in a child process before it switches the rules
- * (`node/switch/switch-backup.ts`). It is `conclave backup`, but it spares the node beside it.
+ * The hidden command that a leader runs in a child process, before it switches the cluster to a newer version
+ * of the chat's rules (`node/switch/switch-backup.ts`). It works like `conclave backup`, but leaves the
+ * running node enough disk space, processor time and memory.
  */
 
 import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
@@ -39,14 +40,14 @@ export async function backupBeforeSwitch(
     adoptPath(dirname(path));
     syncFolder(nodeFolder);
 
-    // A backup makes hard links to the intact files of its neighbors. The node's uploads pose as one of
-    // those, so they take no more space.
-    const neighbor = backupFilesFolder(join(dirname(path), 'node'));
-    symlinkSync(filesFolder(nodeFolder), neighbor, 'junction');
+    // `saveBackup` hard-links the uploads that another backup in the same folder already has. This symlink
+    // makes the node's own uploads look like those of such a backup, so they take no more space.
+    const linkToUploads = backupFilesFolder(join(dirname(path), 'node'));
+    symlinkSync(filesFolder(nodeFolder), linkToUploads, 'junction');
 
     const credentials = localCredentials(secretFile ?? null, () => dirname(nodeFolder));
     await saveBackup(path, await findNodes({ ask: address }, credentials), 'switch', requireSpace);
-    unlinkSync(neighbor);
+    unlinkSync(linkToUploads);
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof NoSpaceError)) throw error;

@@ -1,6 +1,7 @@
 /*
- * Recognizes nodes whose release predates the floor of the rules. Only `node`, `version` and `versions` of
- * their status can be relied on, and the other nodes refuse them as peers.
+ * Recognizes nodes whose release cannot read `FLOOR`, the oldest version of the chat's rules that this
+ * release serves. Newer nodes refuse them as peers. Commands can rely only on `node`, `version` and
+ * `versions` of their status.
  */
 
 import { FLOOR } from '../../chat/version-table.ts';

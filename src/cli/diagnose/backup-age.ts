@@ -1,4 +1,7 @@
-/* The check of `conclave doctor` for a recent backup, whether nightly or made by hand. */
+/*
+ * The check of `conclave doctor` for a recent backup, whether nightly or made by hand. Each node reports when
+ * it last served a backup (`backupAt`), and since when it has kept track of them (`backupsKnownSince`).
+ */
 
 import { durationText } from '../../base/duration-text.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
@@ -6,36 +9,32 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import type { Findings } from './findings.ts';
 
 const BACKUP_FIX = 'Create one, and store it on another machine: npx --no conclave backup FILE';
+const NO_FINDINGS: Findings = { toDo: [], unknown: [] };
 
-/** Checks for a recent backup. Each node records when it last served one. Pure. */
+const problem = (text: string): Findings => ({ toDo: [`${text} ${BACKUP_FIX}`], unknown: [] });
+
+/** Pure. */
 export function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
-  if (up.length === 0) return { toDo: [], unknown: [] };
+  if (up.length === 0) return NO_FINDINGS;
 
-  // Without any backup, the age is infinite.
-  const times = up.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
-  const ageMs = nowMs - Math.max(...times.filter((atMs) => !isInFuture(atMs, nowMs)));
-  if (ageMs < MAX_BACKUP_AGE_MS) return { toDo: [], unknown: [] };
+  const backupTimes = up.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
+  const pastTimes = backupTimes.filter((atMs) => !isInFuture(atMs, nowMs));
+  const ageMs = pastTimes.length === 0 ? Infinity : nowMs - Math.max(...pastTimes);
+  if (ageMs < MAX_BACKUP_AGE_MS) return NO_FINDINGS;
 
-  // No recent backup is known. But a node that is new or has lost its data has no record of the backups that
-  // its predecessor served.
-  const recordStarts = up.map(({ backupsKnownSince }) => Date.parse(backupsKnownSince));
-
-  const latestMs = Math.max(...times, ...recordStarts);
+  const trackedSinceMs = Math.max(...up.map(({ backupsKnownSince }) => Date.parse(backupsKnownSince)));
+  const latestMs = Math.max(...backupTimes, trackedSinceMs);
   if (isInFuture(latestMs, nowMs))
-    return {
-      toDo: [
-        `The record of backups has a date in the future (${new Date(latestMs).toISOString()}), so check the clocks. There may be no recent backup. ${BACKUP_FIX}`,
-      ],
-      unknown: [],
-    };
+    return problem(
+      `The record of backups has a date in the future (${new Date(latestMs).toISOString()}), so check the clocks. There may be no recent backup.`,
+    );
 
-  // A chat that has never had a backup has yet to set them up, which `checkBackupSetUp` says.
-  if (times.length === 0 && up.every(({ nightlyBackup }) => nightlyBackup === null))
-    return { toDo: [], unknown: [] };
+  // `checkBackupSetUp` reports a chat that has never had a backup.
+  if (backupTimes.length === 0 && up.every(({ nightlyBackup }) => nightlyBackup === null)) return NO_FINDINGS;
 
-  // The period that the records of all nodes cover.
-  const recordedMs = nowMs - Math.max(...recordStarts);
-  if (recordedMs < MAX_BACKUP_AGE_MS)
+  // A node that has lost its data folder has forgotten the backups that it served before.
+  const trackedMs = nowMs - trackedSinceMs;
+  if (trackedMs < MAX_BACKUP_AGE_MS)
     return {
       toDo: [],
       unknown: [
@@ -43,9 +42,5 @@ export function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings
       ],
     };
 
-  const sinceMs = Math.min(ageMs, recordedMs);
-  return {
-    toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${BACKUP_FIX}`],
-    unknown: [],
-  };
+  return problem(`There has been no backup for at least ${durationText(Math.min(ageMs, trackedMs))}.`);
 }

@@ -1,8 +1,8 @@
-/* The check of `conclave doctor` for accounts without a password, which a node with a secret refuses. */
+/* The check of `conclave doctor` for accounts without a password. A node with a secret refuses them. */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
-import { sharedSettings, type SettingsReport } from './compare-settings.ts';
+import { sharedSettingsIn, type SettingsReport } from './compare-settings.ts';
 
 interface Accounts {
   readonly settings: readonly SettingsReport[];
@@ -15,12 +15,12 @@ export function closedAccounts(
   { settings, withoutPassword = [] }: Accounts,
   up: readonly Pick<NodeStatus, 'keys' | 'waitingSettings'>[],
 ): readonly string[] {
-  // A node closes these accounts as soon as its file names a secret.
-  const isTrial = up.every(
-    ({ keys, waitingSettings }) => keys === null && !waitingSettings.some(({ key }) => key === 'secretFile'),
+  // A node refuses these logins as soon as its file names a secret, even before it restarts with the keys.
+  const hasSecret = up.some(
+    ({ keys, waitingSettings }) => keys !== null || waitingSettings.some(({ key }) => key === 'secretFile'),
   );
-  const areOpen = settings.map(sharedSettings).find(Boolean)?.['openAccounts'] === 'everywhere';
-  if (isTrial || areOpen || withoutPassword.length === 0) return [];
+  const areOpen = sharedSettingsIn(settings)?.['openAccounts'] === 'everywhere';
+  if (!hasSecret || areOpen || withoutPassword.length === 0) return [];
 
   return [
     `Accounts without a password cannot log in, such as ${joinWithAnd(withoutPassword)}. ` +

@@ -113,6 +113,10 @@ export const redundantSettings = (reports: readonly SettingsReport[]): readonly 
 export const sharedSettings = ({ settings }: SettingsReport): SharedValues | undefined =>
   (settings as { readonly shared?: SharedValues }).shared;
 
+/** The shared settings of the cluster, from the first report that has them. */
+export const sharedSettingsIn = (reports: readonly SettingsReport[]): SharedValues | undefined =>
+  reports.map(sharedSettings).find(Boolean);
+
 const TIMEOUT_MS = 5_000;
 
 /** Fetches `/settings` from each node that is up. */

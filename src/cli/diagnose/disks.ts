@@ -41,9 +41,10 @@ function lowDiskSpace(
   // The node already warns about this.
   if (diskFull) return [];
 
-  const remainingMs = fullInMs(freeBytes, shrunk);
+  const isFilling = shrunk.bytes > 0 && shrunk.inMs >= MIN_TREND_MS;
+  const remainingMs = (freeBytes / shrunk.bytes) * shrunk.inMs;
   const free = `the disk has ${formatSize(freeBytes)} free`;
-  if (remainingMs !== null && remainingMs < DISK_FULL_NOTICE_MS)
+  if (isFilling && remainingMs < DISK_FULL_NOTICE_MS)
     return [
       `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(remainingMs)}. Free up space, or use a larger disk`,
     ];
@@ -54,31 +55,23 @@ function lowDiskSpace(
   return freeBytes < needed ? [`${free}, but needs ${formatSize(needed)}. Free up space`] : [];
 }
 
-/** Estimates the time until the disk is full; null if it is not filling, or if there is too little data. */
-function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): number | null {
-  return bytes <= 0 || inMs < MIN_TREND_MS ? null : (freeBytes / bytes) * inMs;
-}
-
 /** The fraction by which uploaded files may exceed their limit until older ones are deleted. */
 const OVERSHOOT = 1 / 8;
 
-/**
- * Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure.
- */
+/** Checks that every node has every uploaded file, and reports how much more their limit allows. Pure. */
 export function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
-  const fileStatuses = up.map(({ files }) => files);
-  const [first] = fileStatuses;
-  if (first === undefined || fileStatuses.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
+  const [fullest] = up.map(({ files }) => files).toSorted((a, b) => b.count - a.count);
+  if (fullest === undefined || fullest.count === 0) return { toDo: [], unknown: [] };
 
-  const fullest = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
-  // `mostBytes` is the limit for all uploaded files.
-  const remainingBytes = (fullest.mostBytes ?? fullest.bytes) - fullest.bytes;
+  // `mostBytes` is the limit for all uploaded files. A starting node omits it.
+  const remainingBytes = fullest.mostBytes === undefined ? 0 : fullest.mostBytes - fullest.bytes;
   const effect = up.some(({ whenFull }) => whenFull === 'refuse') ? 'are refused' : 'replace the oldest';
   const allowanceText =
     remainingBytes <= 0
       ? `The limit is reached, so new files ${effect}`
       : `The limit allows ${formatSize(remainingBytes)} more`;
 
+  // `spare` is how many more nodes can fail without stopping the chat or losing a file.
   const caution = spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine';
   const toDo: string[] = [];
   if (copies.lacking.length > 0)
@@ -96,19 +89,20 @@ export function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }
 }
 
 /** Warns if the disk will be full before the limit for files is reached. */
-function diskTooSmall({ files: fileStatus, disk, whenFull }: NodeStatus): readonly string[] {
-  if (fileStatus.mostBytes === undefined || !disk) return [];
-  // `mostBytes` is the limit for all uploaded files, and `bytes` their present size.
-  const remainingBytes = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
+function diskTooSmall({ files, disk, whenFull }: NodeStatus): readonly string[] {
+  const { mostBytes: limitBytes, bytes: usedBytes } = files;
+  if (limitBytes === undefined || !disk) return [];
+
+  const remainingBytes = limitBytes * (1 + OVERSHOOT) - usedBytes;
   if (disk.freeBytes >= remainingBytes) return [];
 
-  // Files can use what they have now and the free space, less the log's share. The largest limit that fits
-  // leaves room for the overshoot within that, and is rounded down to a multiple of 100 MB.
-  const fitsMB =
-    100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MIB / 100);
+  // The largest limit that fits this disk, rounded down to a multiple of 100 MB.
+  const spaceForFiles = usedBytes + disk.freeBytes - MIN_FREE_BYTES;
+  const fitsMB = 100 * Math.floor(spaceForFiles / (1 + OVERSHOOT) / MIB / 100);
+
   const effect = whenFull === 'refuse' ? 'refuse all new files' : 'delete the oldest files';
   const fix =
-    fitsMB * MIB > fileStatus.bytes
+    fitsMB * MIB > usedBytes
       ? `, or lower the limit: ${conclaveCommand('limits', [`filesMB=${fitsMB}`])}`
       : ` or free up space. A limit that fits this disk would ${effect}`;
   return [

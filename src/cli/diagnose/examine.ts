@@ -12,6 +12,7 @@ import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { WaysIn } from '../../config/ways-in.ts';
 import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import type { SetUpFacts } from '../../transport/http/admin/set-up-route.ts';
+import { runningNodes } from '../api/one-cluster.ts';
 import { isUnreadable, type NodeAnswer } from '../api/query-node.ts';
 import { commandToStart } from '../output.ts';
 import { addressProblems } from './address-holders.ts';
@@ -20,7 +21,7 @@ import { closedAccounts } from './closed-accounts.ts';
 import { groupByMessage, judgeCluster } from './cluster-health.ts';
 import { differentSettings, redundantSettings, type SettingsReport } from './compare-settings.ts';
 import { checkDisks, checkFiles } from './disks.ts';
-import { checkExposure, checkGuests, missingHttps, refusedAtOwnUrl } from './exposure.ts';
+import { checkExposure, checkGuests, missingHttps, plainUrlBesideTls } from './exposure.ts';
 import type { Findings } from './findings.ts';
 import { historyFull, historyRetention, historySize, mostUpToDate } from './history.ts';
 import { lastRefusal, nearLimits, type SpaceUsers } from './near-limits.ts';
@@ -50,15 +51,11 @@ export interface Examination extends WaysIn {
   readonly webhooks?: readonly WebhookSummary[];
   /** Problems with the external services that nodes call, one sentence each. */
   readonly externalProblems?: readonly string[];
-  /** Null if no node has reported them. */
+  /** The response to `/set-up`. Null if that request has failed, and missing if no node is up to ask. */
   readonly setUp?: SetUpFacts | null;
   readonly spaceUsers?: SpaceUsers;
   readonly nowMs: number;
 }
-
-/** Returns the status of each node that responded. */
-const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
-  answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
 /**
  * How many days before a certificate expires the warnings start: 21 for this command, and 7 for the node's
@@ -91,17 +88,18 @@ export function examine(examination: Examination): Findings {
     ...redundantSettings(settings),
     ...reportSwitch(answers).hints,
     ...historySize(up),
-    // Retention is reported as information, because some organizations must delete messages.
+    // That old messages get deleted is no problem in itself, because some organizations must delete them.
     ...historyRetention(up),
     ...alarmsNote(setUp ?? null),
     // This is only information, because the exit code must not change with the date.
     ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
 
-  // A chat that deletes its oldest data stays near its limits by design, so there it is only a warning.
-  const near = nearLimits(up, examination.spaceUsers ?? {});
-  const refuses = mostUpToDate(up)?.whenFull === 'refuse' || lastRefusal(up) !== undefined;
-  const warnings = [...(refuses ? [] : near), ...checkGuests(examination)];
+  // Being near a limit is a problem if the chat refuses new data there. A chat that deletes its oldest data
+  // instead stays near its limits by design, so it gets only a warning.
+  const nearLimit = nearLimits(up, examination.spaceUsers ?? {});
+  const refusesWhenFull = mostUpToDate(up)?.whenFull === 'refuse' || lastRefusal(up) !== undefined;
+  const warnings = [...(refusesWhenFull ? [] : nearLimit), ...checkGuests(examination)];
 
   const toSetUp = [
     ...missingHttps(examination),
@@ -126,13 +124,13 @@ export function examine(examination: Examination): Findings {
       ...outdatedFile(examination),
       ...differentSettings(settings, up),
       ...closedAccounts(examination, up),
-      ...refusedAtOwnUrl(examination),
+      ...plainUrlBesideTls(examination),
       ...addressProblems(up),
       ...groupByMessage(up, (status) => checkCertificate(status, examination.nowMs)),
-      ...groupByMessage(up, ({ slowSyncMs }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
+      ...groupByMessage(up, slowSyncs),
       ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
-      ...(refuses ? near : []),
+      ...(refusesWhenFull ? nearLimit : []),
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.externalProblems ?? []),
     ],
@@ -150,15 +148,11 @@ export function examine(examination: Examination): Findings {
 }
 
 function unreachableNodes(examination: Examination): readonly string[] {
-  const { answers } = examination;
   const up = runningNodes(examination);
-  return answers.flatMap((answer) => {
+  return examination.answers.flatMap((answer) => {
     if (answer.kind === 'up') return [];
-    return isUnreadable(answer)
-      ? [`${answer.node}: ${answer.why}`]
-      : [
-          `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`,
-        ];
+    if (isUnreadable(answer)) return `${answer.node}: ${answer.why}`;
+    return `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`;
   });
 }
 
@@ -173,11 +167,12 @@ function differentVersions(examination: Examination): readonly string[] {
 function outdatedFile(examination: Examination): readonly string[] {
   const { config, members } = examination;
   if (config === null || members.length === 0) return [];
+
   // With several clusters, `members` are those of only one, which may be the wrong one.
-  if (splitClusterAdvice(runningNodes(examination)) !== null) return [];
+  const up = runningNodes(examination);
+  if (splitClusterAdvice(up) !== null) return [];
   // A node that uses this same file has already reported the difference.
-  if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
-    return [];
+  if (up.some(({ disagreement }) => disagreement?.includes(config.file) === true)) return [];
 
   const configured = new Set<string>(config.nodes.map(({ id }) => id));
   const missing = members.filter(({ id }) => !configured.has(id)).map(({ id }) => id);
@@ -190,7 +185,7 @@ function outdatedFile(examination: Examination): readonly string[] {
 }
 
 function checkCertificate(status: NodeStatus, nowMs: number): readonly string[] {
-  // An ordered certificate may be short-lived, and the nodes warn if its renewal fails.
+  // A certificate from ACME may be short-lived, and the nodes warn if its renewal fails.
   if (status.certificateEndsAt === null || status.siteCertificate?.source === 'acme') return [];
 
   const remainingMs = Date.parse(status.certificateEndsAt) - nowMs;
@@ -200,18 +195,14 @@ function checkCertificate(status: NodeStatus, nowMs: number): readonly string[] 
     : [];
 }
 
-function slowSyncs(slowSyncMs: number): readonly string[] {
-  return slowSyncMs <= SLOW_SYNC_MS
-    ? []
-    : [
-        `1% of disk writes take longer than ${SLOW_SYNC_MS} ms, which delays messages. Check what else uses the disk, or use a faster one`,
-      ];
+function slowSyncs({ slowSyncMs }: NodeStatus): readonly string[] {
+  if (slowSyncMs === null || slowSyncMs <= SLOW_SYNC_MS) return [];
+  return [
+    `1% of disk writes take longer than ${SLOW_SYNC_MS} ms, which delays messages. Check what else uses the disk, or use a faster one`,
+  ];
 }
 
-/**
- * Lists webhooks whose creator is deleted, locked out, or no longer in the room, and still knows the URL.
- * Pure.
- */
+/** Lists webhooks whose creator is deleted, banned, or no longer in the room, and still knows the URL. */
 const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
   webhooks
     // `madeBy` is the creator's present role in the room.

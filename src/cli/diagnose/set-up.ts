@@ -1,6 +1,7 @@
 /*
- * The steps of an installation that `conclave doctor` finds missing. Those about backups and disks are among
- * their checks. Each function returns one sentence per step, with its command or guide.
+ * The checks of `conclave doctor` for steps of an installation that are still missing. Each returns one
+ * sentence per step, with its command or guide. The steps for backups and disks are in `nightly-backups.ts`
+ * and `disks.ts`.
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
@@ -50,7 +51,7 @@ function missingAlarmEmail({ isEmailOn, administratorsWithAddress }: SetUpFacts)
   return steps;
 }
 
-/** Only information, because an operator cannot choose rules that no release has switched on. */
+/** Alarms come with a newer version of the chat's rules. They need no set-up, so this is only information. */
 export const alarmsNote = (facts: SetUpFacts | null): readonly string[] =>
   facts?.raisesAlarms === false
     ? [
@@ -74,14 +75,15 @@ export const machineSteps = (up: readonly NodeStatus[]): readonly string[] => [
  * `clients` is how many clients the node accepts.
  */
 function lowOpenFileLimit({ limit, clients }: NodeStatus['openFiles']): readonly string[] {
-  // `connectionBounds` with `Infinity` gives the clients that this limit allows if nothing else restricts
-  // them. If the node accepts fewer, its configuration is the cause, and a higher limit would not help.
-  const isConfiguredLower = limit !== null && clients < connectionBounds(Infinity, limit).clients;
-  return limit === null || clients >= MIN_CLIENTS || isConfiguredLower
-    ? []
-    : [
-        `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
-      ];
+  if (limit === null || clients >= MIN_CLIENTS) return [];
+
+  // If the node accepts fewer clients than the limit allows, the cause is its configuration.
+  const allowedClients = connectionBounds(Infinity, limit).clients;
+  if (clients < allowedClients) return [];
+
+  return [
+    `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
+  ];
 }
 
 export function evenVoterCount(members: readonly MemberStatus[]): readonly string[] {

@@ -1,10 +1,15 @@
-/* What `status` and `doctor` say about the switch to newer rules: its day, or its obstacle. */
+/*
+ * What `status` and `doctor` say about the switch: when it happens, or what prevents it. A week after all
+ * members have got a new release, the leader saves a backup, and switches the cluster to that release's
+ * version of the chat's rules. An operator can postpone that with a "hold".
+ */
 
 import { durationText } from '../../base/duration-text.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { planSwitch, type BackupFailure, type SwitchPlan } from '../../status/rules-switch.ts';
 import { findLeader } from '../../status/verdict.ts';
+import { runningNodes } from '../api/one-cluster.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 
 /** The plan for the switch to `version`. While it waits, `day` is the expected date in UTC. */
@@ -14,7 +19,7 @@ export interface SwitchReport {
   /** Null if no node supports a newer version than the one in use. */
   readonly pending: PendingSwitch | null;
   readonly hints: readonly string[];
-  /** The obstacle, which keeps the protections of that version off. */
+  /** What prevents the switch. It is a warning, because the newer version adds protections. */
   readonly warnings: readonly string[];
 }
 
@@ -23,46 +28,49 @@ const UPGRADE = 'npx --no conclave upgrade';
 const SAFE_UPGRADE = `npx --no conclave backup FILE && ${UPGRADE}`;
 const END_HOLD = `To end the hold, run ${UPGRADE} --resume`;
 
-/** Pure. */
 export function reportSwitch(answers: readonly NodeAnswer[]): SwitchReport {
-  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const up = runningNodes({ answers });
   const backups = up.flatMap(backupHint);
+  const noSwitch = { pending: null, hints: backups, warnings: [] };
 
-  // A node whose start is not in the log yet (no `incarnation`) may not know the version in use. A new
-  // cluster (`isStarting`) switches at once, and so does one with nodes that are too old.
-  const started = up.filter(({ incarnation, isStarting }) => incarnation !== null && !isStarting);
-  const hasTooOldNode = answers.some((answer) => answer.kind === 'down' && answer.isTooOld === true);
+  // A cluster with nodes that are too old is upgraded in other steps, and switches without waiting.
+  if (answers.some((answer) => answer.kind === 'down' && answer.isTooOld === true)) return noSwitch;
+
+  // The leader decides, so its view counts. If it reports none, another member stands in for it.
   const members = membersOf(answers).map(({ id }) => id);
-  const reporters = started.filter(({ node, rulesSwitch }) => members.includes(node) && rulesSwitch);
-  const reporter = findLeader(reporters) ?? reporters[0];
-  if (reporter?.rulesSwitch === undefined || hasTooOldNode)
-    return { pending: null, hints: backups, warnings: [] };
+  const informed = up.filter(knowsVersionInUse);
+  const candidates = informed.filter(({ node, rulesSwitch }) => members.includes(node) && rulesSwitch);
+  const leader = findLeader(candidates) ?? candidates[0];
+  if (leader?.rulesSwitch === undefined) return noSwitch;
 
-  // Release 1.2.0 has no `rulesSwitch`.
-  const reports = new Map(
-    up.map(({ node, rulesSwitch, versions }) => [
-      node,
-      rulesSwitch ?? { version: versions.highestReadable, waitMs: 0 },
-    ]),
-  );
-  const version = Math.max(...members.map((node) => reports.get(node)?.version ?? 0));
+  // Plan the switch to the newest version that any member supports.
+  const releases = new Map(up.map((status) => [status.node, releaseOf(status)]));
+  const version = Math.max(...members.map((id) => releases.get(id)?.version ?? 0));
   const plan = planSwitch({
-    versionInUse: Math.max(...started.map(({ versions }) => versions.behaviour)),
-    leader: { ...reporter.rulesSwitch, version },
-    members: new Map(members.map((node) => [node, reports.get(node) ?? null])),
+    versionInUse: Math.max(...informed.map(({ versions }) => versions.behaviour)),
+    leader: { ...leader.rulesSwitch, version },
+    members: new Map(members.map((id) => [id, releases.get(id) ?? null])),
   });
 
   if (plan.kind === 'none') {
-    const hold = reporter.rulesSwitch.isHeld ? [`the switch to later rules is on hold. ${END_HOLD}`] : [];
-    return { pending: null, hints: [...hold, ...backups], warnings: [] };
+    const hold = leader.rulesSwitch.isHeld ? [`the switch to later rules is on hold. ${END_HOLD}`] : [];
+    return { ...noSwitch, hints: [...hold, ...backups] };
   }
 
-  const pending = { ...plan, version, ...(plan.kind === 'waiting' && { day: dayIn(plan.waitMs, reporter) }) };
-  const sentence = describe(plan, `version ${version} of the rules`, reporter);
+  const pending = { ...plan, version, ...(plan.kind === 'waiting' && { day: dayIn(plan.waitMs, leader) }) };
+  const sentence = describe(plan, `version ${version} of the rules`, leader);
   return plan.kind === 'waiting' || plan.kind === 'due'
     ? { pending, hints: [sentence, ...backups], warnings: [] }
     : { pending, hints: backups, warnings: [sentence] };
 }
+
+/** A node has no `incarnation` until its start is in the log. Before that, it may still replay the log. */
+const knowsVersionInUse = ({ incarnation, isStarting }: NodeStatus): boolean =>
+  incarnation !== null && !isStarting;
+
+/** The newest version that a node supports, and its wait for it. Release 1.2.0 has no `rulesSwitch`. */
+const releaseOf = ({ rulesSwitch, versions }: NodeStatus): { version: number; waitMs: number } =>
+  rulesSwitch ?? { version: versions.highestReadable, waitMs: 0 };
 
 function describe(plan: Exclude<SwitchPlan, { kind: 'none' }>, rules: string, leader: NodeStatus): string {
   const obstacle = `the protections in ${rules} are off, because`;

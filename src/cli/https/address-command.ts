@@ -1,9 +1,9 @@
 /*
- * `conclave address IP` runs keepalived for the floating address, under deploy/conclave-address@.service. It
- * writes keepalived's file, and writes it again when the node on this machine reports other members.
+ * `conclave address IP` runs keepalived, which moves that "floating" address to another machine after a
+ * failure. It writes keepalived's file, and writes it again when the local node reports other members.
  *
- * It runs as root, while the node's user can write the configuration. So the address comes from the unit's
- * name, and all that is taken from the node is resolved to IP addresses.
+ * deploy/conclave-address@.service runs this as root, but the node's user can write the configuration. So the
+ * address comes from the unit's name, and the peers' hosts reach the file only as resolved IP addresses.
  */
 
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -20,7 +20,7 @@ import { configToRun, nodeOfThisMachine } from '../node/preflight.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { addressTowards } from '../setup/system.ts';
 import { keepalivedFile } from './keepalived-file.ts';
-import { localAddresses, neighborOf } from './local-network.ts';
+import { localAddresses, ownAddressInSubnetOf } from './local-network.ts';
 
 export interface AddressOptions {
   readonly config?: string;
@@ -30,8 +30,8 @@ export interface AddressOptions {
 
 const POLL_EVERY_MS = 1_000;
 /**
- * How long a removed machine still gets advertisements. It would claim the address after a second without
- * them, but its keepalived needs several to notice that its node no longer serves.
+ * How long a removed machine stays among keepalived's peers. Without their VRRP advertisements, it would
+ * claim the address after a second, but it needs several to notice that its own node no longer serves.
  */
 const KEEP_REMOVED_MS = 10_000;
 
@@ -46,8 +46,8 @@ export async function addressCommand(floating: string, options: AddressOptions):
   // The configuration names the peers until the node answers.
   const file = join(options.folder, 'keepalived.conf');
   const configuredPeers = nodes.filter((node) => node !== own).map(({ peer }) => peer.host);
-  const withRemoved = rememberingPeers();
-  let text = await fileFor(floating, own, withRemoved((await peersOf(own)) ?? configuredPeers));
+  const withRecentlyRemoved = rememberingPeers();
+  let text = await fileFor(floating, own, withRecentlyRemoved((await peersOf(own)) ?? configuredPeers));
   replaceFile(file, text);
 
   const keepalived = startKeepalived(file, options.folder);
@@ -58,16 +58,16 @@ export async function addressCommand(floating: string, options: AddressOptions):
   };
   process.on('SIGTERM', stop).on('SIGINT', stop);
 
-  const ended = once(keepalived, 'exit').then(
-    () => 'ended' as const,
-    ({ message }: Error) => printError(`conclave: keepalived did not start (${message}).`),
+  // `once` rejects if the program cannot be started.
+  const ended = once(keepalived, 'exit').catch(({ message }: Error) =>
+    printError(`conclave: keepalived did not start (${message}).`),
   );
-  while ((await Promise.race([ended, sleep(POLL_EVERY_MS, 'running' as const)])) === 'running') {
+  while ((await Promise.race([ended, sleep(POLL_EVERY_MS, 'still-running')])) === 'still-running') {
     // While the node or the network is down, the last file stays.
     const members = await peersOf(own);
     if (members === null) continue;
 
-    const peers = withRemoved(members);
+    const peers = withRecentlyRemoved(members);
     const next = await fileFor(floating, own, peers).catch(() => text);
     if (next === text || stopping.signal.aborted) continue;
 
@@ -79,17 +79,18 @@ export async function addressCommand(floating: string, options: AddressOptions):
   return stopping.signal.aborted ? EXIT.ok : EXIT.failed;
 }
 
-/** Returns a function that adds to its hosts those of earlier calls, until `KEEP_REMOVED_MS` are over. */
+/** Returns a function that takes the present peers, and adds those removed within `KEEP_REMOVED_MS`. */
 function rememberingPeers(): (hosts: readonly string[]) => readonly string[] {
-  const dropAtMs = new Map<string, number>();
+  const dropAtMs = new Map<string, number | 'never'>();
 
   return (hosts) => {
     const nowMs = performance.now();
+    // Start the countdown for all peers of the last call, and then cancel it for those that remain.
     for (const [host, atMs] of dropAtMs) {
-      if (atMs <= nowMs) dropAtMs.delete(host);
-      else if (atMs === Infinity) dropAtMs.set(host, nowMs + KEEP_REMOVED_MS);
+      if (atMs === 'never') dropAtMs.set(host, nowMs + KEEP_REMOVED_MS);
+      else if (atMs <= nowMs) dropAtMs.delete(host);
     }
-    for (const host of hosts) dropAtMs.set(host, Infinity);
+    for (const host of hosts) dropAtMs.set(host, 'never');
     return [...dropAtMs.keys()];
   };
 }
@@ -105,18 +106,18 @@ async function peersOf({ id, http }: NodeConfig): Promise<readonly string[] | nu
 
 /** @throws {CliError} if this machine is not in the address's subnet, or a host cannot be resolved. */
 async function fileFor(floating: string, node: NodeConfig, hosts: readonly string[]): Promise<string> {
-  const neighbor = neighborOf(floating);
-  if (neighbor === undefined)
+  const inSubnet = ownAddressInSubnetOf(floating);
+  if (inSubnet === undefined)
     throw new CliError(`no interface of this machine has ${floating} in its subnet.`);
 
   const family = isIP(floating);
   const peers = await Promise.all(hosts.map((host) => addressOf(host, family)));
 
-  const source = peers[0] === undefined ? neighbor.address : await addressTowards(peers[0]);
-  const towardsPeers = localAddresses().find(({ address }) => address === source) ?? neighbor;
+  const source = peers[0] === undefined ? inSubnet.address : await addressTowards(peers[0]);
+  const towardsPeers = localAddresses().find(({ address }) => address === source) ?? inSubnet;
   return keepalivedFile({
     floating,
-    floatingInterface: neighbor.interfaceName,
+    floatingInterface: inSubnet.interfaceName,
     peerInterface: towardsPeers.interfaceName,
     own: towardsPeers.address,
     peers: [...new Set(peers)],

@@ -1,7 +1,7 @@
 /*
- * `conclave https` gives a running cluster what `init --start --name` gives a new one. It checks the
- * machines, restarts them with the site (`switch-site.ts`), and continues in `start-https.ts`.
- * Without `--name`, it only changes the certificate, which needs no ssh.
+ * `conclave https --name NAME` gives a running cluster a "site": one host name under which all nodes serve
+ * HTTPS. It checks the machines, restarts them with the site (`switch-site.ts`), and then gets the
+ * certificate (`start-https.ts`). Without `--name`, it only changes the certificate, which needs no ssh.
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
@@ -29,7 +29,7 @@ import {
   nameOf,
   planHttps,
   siteOf,
-  type Current,
+  type CurrentHttps,
   type HttpsOptions,
   type HttpsPlan,
 } from './https-plan.ts';
@@ -60,11 +60,8 @@ async function changeCertificate({ site, file }: ClusterConfig, options: HttpsOp
   if (site === undefined || (options.address ?? options.proxy) !== undefined)
     throw new CliError("add the chat's host name, such as --name chat.example.com.");
 
-  const source = certificateSourceOf(
-    options,
-    site.name,
-    currentOf(await queryCluster({ config: file }), site),
-  );
+  const current = currentHttpsOf(await queryCluster({ config: file }), site);
+  const source = certificateSourceOf(options, site.name, current);
   if (source === null) throw new CliError('add --cert and --key, or --accept-terms to order a certificate.');
 
   await setCertificate(source, { config: file });
@@ -82,20 +79,22 @@ async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { nam
   const members = membersOf(cluster);
   const hosts = members.map(({ peer }) => peer.host);
 
-  const plan = planHttps(options, hosts, currentOf(cluster, config.site));
+  const plan = planHttps(options, hosts, currentHttpsOf(cluster, config.site));
   if (plan.kind === 'site' && plan.certificate === null && !keepsCertificate(cluster, config, plan.site))
     throw new CliError(NEEDS_CERTIFICATE);
   if (options.yes !== true) await refuseChangedAddresses(config, plan);
 
-  // A run that was interrupted may have reached only some machines.
   const machines = members.map(({ peer: { host }, status }) => ({
     host,
     status,
     config: configOn(host, config.file),
   }));
+
+  // If any machine has this floating address in its file, perhaps from an interrupted run, then the address
+  // is the cluster's own. The check must not report it as in use.
   const site = siteOf(plan);
-  const sameAddress = machines.find((machine) => machine.config.site?.address === site?.address);
-  await checkMachines(members, plan, sameAddress?.config.site);
+  const ownSite = machines.map((it) => it.config.site).find((it) => it?.address === site?.address);
+  await checkMachines(members, plan, ownSite);
 
   const summary = await switchSite(machines, site, () => startHttps(plan, hosts, target));
 
@@ -110,7 +109,7 @@ async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { nam
   );
 }
 
-const currentOf = (cluster: ClusterAnswers, site: Site | undefined): Current => ({
+const currentHttpsOf = (cluster: ClusterAnswers, site: Site | undefined): CurrentHttps => ({
   address: site?.address,
   directory: runningNodes(cluster).flatMap(({ siteCertificate }) => siteCertificate?.directory ?? [])[0],
 });
@@ -148,7 +147,9 @@ async function refuseChangedAddresses(config: ClusterConfig, plan: HttpsPlan): P
 
   const urls = [...publicUrls({ ...config, shared }).values()];
   const oldUrls = new Set(urls.filter((url) => url !== `https://${nameOf(plan)}`));
-  const endsTlsPorts = config.nodes.some(hasTlsPort) && (config.site === undefined || plan.kind === 'proxy');
+  // All sites have the same ports, so a move from one site to another keeps them.
+  const movesSite = config.site !== undefined && plan.kind === 'site';
+  const endsTlsPorts = config.nodes.some(hasTlsPort) && !movesSite;
   const ended = [...oldUrls, ...(endsTlsPorts ? ["the nodes' present TLS addresses"] : [])];
   if (ended.length === 0) return;
 

@@ -24,14 +24,15 @@ export type CertificateSource =
   | { readonly source: 'acme'; readonly directory: string }
   | { readonly source: 'given'; readonly pem: string };
 
-/** The nodes serve HTTPS themselves. A `certificate` of null keeps the one that the cluster has. */
+/** The nodes serve HTTPS themselves, under the site's host name. */
 export interface SitePlan {
   readonly kind: 'site';
   readonly site: Site;
+  /** Null keeps the certificate that the cluster has. */
   readonly certificate: CertificateSource | null;
 }
 
-/** A balancer in these networks holds the certificate. */
+/** A load balancer serves HTTPS for the nodes, which trust its `networks`. */
 interface ProxyPlan {
   readonly kind: 'proxy';
   readonly name: string;
@@ -41,7 +42,7 @@ interface ProxyPlan {
 export type HttpsPlan = SitePlan | ProxyPlan;
 
 /** The floating address and the ACME directory of a running cluster. */
-export interface Current {
+export interface CurrentHttps {
   readonly address?: string | undefined;
   readonly directory?: string | undefined;
 }
@@ -65,8 +66,9 @@ export const nameOf = (plan: HttpsPlan): string => (plan.kind === 'site' ? plan.
 export function planHttps(
   options: HttpsOptions & { readonly name: string },
   hosts: readonly string[],
-  current: Current = {},
+  current: CurrentHttps = {},
 ): HttpsPlan {
+  // Also accept the name as a URL, such as `https://chat.example.com/`.
   const name = checkedHost(options.name.replace(/^https:\/\/|\/$/gi, ''));
   if (!SiteSchema.safeParse({ name }).success)
     throw new CliError(`--name ${options.name}: must be a host name, such as chat.example.com.`);
@@ -95,7 +97,7 @@ function planProxy(name: string, text: string, options: HttpsOptions): ProxyPlan
   return { kind: 'proxy', name, networks };
 }
 
-/** Returns the address as the system writes it. */
+/** Returns the address in its canonical form, such as `2001:db8::1` for `2001:DB8:0::1`. */
 function checkedAddress(text: string, hosts: readonly string[]): string {
   if (!SiteSchema.shape.address.safeParse(text).success)
     throw new CliError(`--address ${text}: must be one IP address, such as 192.0.2.10.`);
@@ -110,7 +112,7 @@ function checkedAddress(text: string, hosts: readonly string[]): string {
 export function certificateSourceOf(
   options: HttpsOptions,
   name: string,
-  current: Current,
+  current: CurrentHttps,
 ): CertificateSource | null {
   const { acceptTerms = false, acmeDirectory, cert, key } = options;
   if ((cert ?? key) !== undefined) {
@@ -131,7 +133,8 @@ export function certificateSourceOf(
 }
 
 function readCertificate(cert: string, key: string, name: string): string {
-  // The installed command runs `init` in the folder of the configuration, and names the operator's here.
+  // The paths are relative to where the operator typed the command. deploy/conclave changes the folder for
+  // `init`, and passes the original one in this variable.
   const folder = process.env['CONCLAVE_TYPED_IN'] ?? process.cwd();
   const files = new Set([resolve(folder, cert), resolve(folder, key)]);
   const pem = [...files].map((file) => readText(file)).join('\n');

@@ -1,4 +1,4 @@
-/* keepalived's configuration for one machine. */
+/* keepalived's file, which `conclave address` writes. The machines elect the holder of a floating address. */
 
 import { isIP } from 'node:net';
 import { formatAddress, type Address } from '../../config/address.ts';
@@ -20,9 +20,10 @@ export interface KeepalivedFacts {
 export function keepalivedFile(facts: KeepalivedFacts): string {
   const { floating, floatingInterface, peerInterface, own, peers, node } = facts;
 
-  // Machines with different priorities take over one after the other, and not at once.
-  const place = [own, ...peers].toSorted().indexOf(own);
-  const priority = Math.max(1, 250 - 35 * place);
+  // The lower its priority, the longer a machine waits before it claims the address. The machines get 250,
+  // 215, 180 and so on in the order of their addresses, so that no two claim it at once.
+  const rank = [own, ...peers].toSorted().indexOf(own);
+  const priority = Math.max(1, 250 - 35 * rank);
 
   // Without a preferred lifetime, an IPv6 address is not the source of outgoing connections.
   const prefix = isIP(floating) === 6 ? '128 preferred_lft 0' : '32';
@@ -64,7 +65,7 @@ ${unicast.map((line) => `    ${line}\n`).join('')}    virtual_ipaddress {
 `;
 }
 
-/** A number from 1 to 255 that follows from the address's last group, so that neighbors' numbers differ. */
+/** An ID from 1 to 255, such as 11 for `192.0.2.10`. Two clusters in one subnet need different ones. */
 function routerIdOf(floating: string): number {
   const lastGroup = floating.split(/[.:]/).at(-1) || '0';
   return (Number.parseInt(lastGroup, isIP(floating) === 6 ? 16 : 10) % 255) + 1;

@@ -18,8 +18,7 @@ export const localAddresses = (): readonly LocalAddress[] =>
     ),
   );
 
-/** This machine's own address in the subnet of the floating address. */
-export const neighborOf = (floating: string): LocalAddress | undefined =>
+export const ownAddressInSubnetOf = (floating: string): LocalAddress | undefined =>
   localAddresses().find(
     ({ address, subnet }) => address !== floating && new Networks(() => [subnet]).has(floating),
   );

@@ -5,20 +5,22 @@ import { parse, type JSONPath } from 'jsonc-parser';
 import { SITE_PORTS, type Site } from '../../config/site.ts';
 import { withValue } from '../edit-config.ts';
 
-interface Written {
+interface ParsedConfig {
   readonly site?: unknown;
   readonly nodes: readonly unknown[];
 }
 
 /**
- * Sets or removes the site, and removes the public URLs, which the cluster's settings replace. A new site
- * also replaces `tls` and the nodes' own TLS addresses.
+ * Sets or removes the key `site`, the host name under which all nodes serve HTTPS. Also removes each node's
+ * `publicUrl`, because the site or the cluster's settings give the URL from now on.
  */
 export function withSite(text: string, site: Site | undefined): string {
-  const { nodes, site: before } = parse(text) as Written;
+  const { nodes, site: before } = parse(text) as ParsedConfig;
 
-  const hasSiteChanged = !isDeepStrictEqual(structuredClone(before), site);
-  const replacesTls = hasSiteChanged && (before === undefined || site === undefined);
+  const hasSiteChanged = !isDeepStrictEqual(before, site);
+
+  // Adding or removing a site also removes `tls` and the nodes' own TLS addresses. Changing it does not.
+  const replacesTls = (before === undefined) !== (site === undefined);
   const nodeKeys = ['publicUrl', ...(replacesTls ? Object.keys(SITE_PORTS) : [])];
   const obsolete: readonly JSONPath[] = [
     ...(replacesTls ? [['tls']] : []),

@@ -1,6 +1,7 @@
 /*
- * The last steps of `init --start` and `https`, once the nodes run with their site: the floating address,
- * the certificate, and the settings. Each step can be repeated, and waits until it has seen its effect.
+ * The last steps of `conclave init --start` and `conclave https`, once the nodes run with their host name.
+ * They start the floating address, get the certificate, and store the settings. Each step can be repeated,
+ * and waits until it has seen its effect.
  */
 
 import { once } from 'node:events';
@@ -25,7 +26,7 @@ const POLL_EVERY_MS = 250;
 const SETTLE_TIMEOUT_MS = 30_000;
 const ORDER_TIMEOUT_MS = 300_000;
 const HANDSHAKE_TIMEOUT_MS = 2_000;
-/** Machines that do not hear each other claim the address within this time, so one look proves nothing. */
+/** How long exactly one machine must have the address. A cut-off machine would claim it too by then. */
 const ALONE_FOR_MS = 2_000;
 
 const CAUSES = { dns: 'DNS', 'port-80': 'port 80', authority: 'the certificate authority' } as const;
@@ -54,7 +55,7 @@ export async function startHttps(
   return [summary, ...holder];
 }
 
-/** A site gives the nodes their URL, so a stored one would only override it. */
+/** Erases the stored public URLs, which would override the new name. For a proxy, it stores its URL. */
 async function storeSettings(plan: HttpsPlan, cluster: ClusterOptions): Promise<void> {
   const { shared } = await readAsOperator<{ readonly shared: SharedValues }>(cluster, '/settings?shared');
 
@@ -76,24 +77,28 @@ async function startAddress(address: string, hosts: readonly string[], cluster: 
   const unit = `${ADDRESS_UNIT}${address}`;
   for (const host of hosts) runStep(host, shellCommand('systemctl enable --now', [unit]));
 
-  let aloneSinceMs = Infinity;
-  const settled = await untilNodes(cluster, SETTLE_TIMEOUT_MS, (nodes) => {
-    const unchecked = namesOf(nodes.filter(({ floatingAddress }) => floatingAddress?.isChecked !== true));
-    const [problem = null] =
-      unchecked.length === 0
-        ? addressProblems(nodes)
-        : [
-            `keepalived does not run on ${joinWithAnd(unchecked)}. Read its log there: ${shellCommand('journalctl', [], { u: unit })}`,
-          ];
+  const readLog = shellCommand('journalctl', [], { u: unit });
+  let aloneSinceMs: number | null = null;
 
-    aloneSinceMs = problem === null ? Math.min(aloneSinceMs, performance.now()) : Infinity;
+  const obstacleIn = (nodes: readonly NodeStatus[]): string | null => {
+    const [problem] = keepalivedProblems(nodes, readLog);
+    if (problem !== undefined) {
+      aloneSinceMs = null;
+      return problem;
+    }
+
+    aloneSinceMs ??= performance.now();
     if (performance.now() - aloneSinceMs >= ALONE_FOR_MS) return null;
-    return (
-      problem ??
-      `${address} keeps moving between the machines. To see why: ${shellCommand('journalctl', [], { u: unit })}`
-    );
-  });
-  return `${joinWithAnd(holdersIn(settled))} has the address ${address}, and another machine takes it over after a failure.`;
+    return `${address} keeps moving between the machines. To see why: ${readLog}`;
+  };
+  const nodes = await untilNodes(cluster, SETTLE_TIMEOUT_MS, obstacleIn);
+  return `${joinWithAnd(holdersIn(nodes))} has the address ${address}, and another machine takes it over after a failure.`;
+}
+
+function keepalivedProblems(nodes: readonly NodeStatus[], readLog: string): readonly string[] {
+  const stopped = namesOf(nodes.filter(({ floatingAddress }) => floatingAddress?.isChecked !== true));
+  if (stopped.length === 0) return addressProblems(nodes);
+  return [`keepalived does not run on ${joinWithAnd(stopped)}. Read its log there: ${readLog}`];
 }
 
 export async function setCertificate(source: CertificateSource, cluster: ClusterOptions): Promise<void> {
@@ -130,7 +135,10 @@ export async function untilCertified(cluster: ClusterOptions): Promise<string> {
     : `${validity}, and does not renew itself. To replace it: npx --no conclave https --cert FILE --key FILE`;
 }
 
-/** Connects as a user would, but by address, because many routers forward only traffic from outside. */
+/**
+ * Waits until port 443 serves the cluster's certificate. It connects by address, because the name may lead to
+ * a router that forwards only traffic from outside.
+ */
 async function untilServed({ name }: Site, host: string, cluster: ClusterOptions): Promise<void> {
   await untilNodes(cluster, SETTLE_TIMEOUT_MS, async (nodes) => {
     // Only the fingerprint is compared, because this machine need not trust the authority.

@@ -1,4 +1,4 @@
-/* Moves the machines of a running cluster to another site, one at a time, and back if that fails. */
+/* For `conclave https`: changes the `site` (host name and floating address) on one machine at a time. */
 
 import { shellCommand } from '../../base/shell-command.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
@@ -23,8 +23,8 @@ export function configOn(host: string, file: string): ClusterConfig {
 }
 
 /**
- * Gives every machine the site, and then runs `finish`. A new name ends the cluster's other ways in, and has
- * no certificate yet. So if a step then fails, the cluster returns to how it was.
+ * Gives every machine the site, and then runs `finish`. A new name replaces the old URLs before it has a
+ * certificate, so a failure would lock users out. In that case the machines get their old configuration back.
  */
 export async function switchSite<Result>(
   machines: readonly SiteMachine[],
@@ -58,9 +58,9 @@ function changeSite({ host, status, config }: SiteMachine, site: Site | undefine
   if (config.site?.address !== site?.address) stopAddress(host, config.site);
   if (text !== oldText) write(host, file, text);
 
-  // An interrupted run may have written the file already.
-  const isWaiting = status.waitingSettings.some(({ key }) => /^(site|tls)\./.test(key));
-  if (text !== oldText || isWaiting) runStep(host, shellCommand('conclave restart', [status.node]));
+  // An interrupted run may have written the file without restarting the node.
+  const awaitsRestart = status.waitingSettings.some(({ key }) => /^(site|tls)\./.test(key));
+  if (text !== oldText || awaitsRestart) runStep(host, shellCommand('conclave restart', [status.node]));
 }
 
 function revert({ host, status, config }: SiteMachine, site: Site): void {

@@ -13,7 +13,7 @@ import { CliError, printError, printLines } from '../output.ts';
 import { MachineReport, responds, type MachineNeeds } from './machine-check.ts';
 import { runOn } from './system.ts';
 
-/** `listens` and `tls` are for a node that is new. */
+/** A machine to check. If its node runs already, `listens` is empty and `tls` is missing. */
 export type Machine = Pick<NodeConfig, 'peer' | 'http'> & Pick<MachineNeeds, 'listens' | 'tls'>;
 
 /**
@@ -28,7 +28,7 @@ export async function checkMachines(
   const hosts = machines.map(({ peer }) => peer.host);
   printLines(`Checking ${hosts.join(', ')}`);
 
-  // A machine that cannot be checked would also fail the others' checks of its ports.
+  // Refuse the machines without a report first. If one is down, the others would blame its firewall.
   const results = machines.map((machine) => reportOf(machine.peer.host, needsOf(machine, machines, plan)));
   refuseAny(results.filter((result) => typeof result === 'string'));
   const reports = results.filter((result) => typeof result !== 'string');
@@ -42,8 +42,8 @@ export async function checkMachines(
     ...reports.flatMap(({ problems }) => problems),
     ...(await repeatedMachines(hosts)),
     ...dns.problems,
-    ...(floating === undefined ? [] : await otherFamilies(floating, hosts)),
-    ...(floating === undefined || floating === current?.address ? [] : await ifInUse(floating)),
+    ...(floating === undefined ? [] : await mixedIpVersions(floating, hosts)),
+    ...(floating === undefined || floating === current?.address ? [] : await addressInUse(floating)),
     ...(certificate?.source === 'acme' ? await authorityProblems(certificate.directory) : []),
   ]);
   for (const warning of dns.warnings) printError(`warning: ${warning}`);
@@ -72,7 +72,7 @@ function publicPortsOf(plan: HttpsPlan | null): readonly number[] {
   return plan.certificate?.source === 'acme' ? [SITE_PORTS.redirect, SITE_PORTS.https] : [SITE_PORTS.https];
 }
 
-/** Runs `machine-check.ts` on a machine. Returns its report, or a sentence if there is none. */
+/** Runs `machine-check.ts` on a machine. Returns its report, or a sentence that says why there is none. */
 function reportOf(host: string, needs: MachineNeeds): MachineReport | string {
   // The command ends in `true`, so only ssh can fail.
   const check = shellCommand('conclave check-machine', [JSON.stringify(needs)]);
@@ -101,7 +101,11 @@ async function repeatedMachines(hosts: readonly string[]): Promise<readonly stri
   });
 }
 
-async function checkDns(plan: HttpsPlan | null, host: string, own: readonly string[]): Promise<DnsFindings> {
+async function checkDns(
+  plan: HttpsPlan | null,
+  firstHost: string,
+  own: readonly string[],
+): Promise<DnsFindings> {
   if (plan === null) return { problems: [], warnings: [] };
 
   // A balancer is often created after its machines, and its addresses are unknown here.
@@ -112,12 +116,13 @@ async function checkDns(plan: HttpsPlan | null, host: string, own: readonly stri
   }
 
   const { name, address } = plan.site;
-  const expected = address === undefined ? [...(await addressesOfName(host)), ...own] : [address];
+  // Without a floating address, the cluster has only one machine.
+  const expected = address === undefined ? [...(await addressesOfName(firstHost)), ...own] : [address];
   return judgeDns(name, await addressesOfName(name), expected);
 }
 
 /** keepalived reaches its peers by the IP version of the floating address. */
-async function otherFamilies(floating: string, hosts: readonly string[]): Promise<readonly string[]> {
+async function mixedIpVersions(floating: string, hosts: readonly string[]): Promise<readonly string[]> {
   const family = isIP(floating);
   const found = await Promise.all(hosts.map((host) => lookup(host, { family }).catch(() => null)));
   if (found.every((it) => it?.family === family)) return [];
@@ -125,7 +130,7 @@ async function otherFamilies(floating: string, hosts: readonly string[]): Promis
   return [`${floating} is an IPv${family} address, so name all machines by IPv${family} addresses too.`];
 }
 
-async function ifInUse(floating: string): Promise<readonly string[]> {
+async function addressInUse(floating: string): Promise<readonly string[]> {
   if (!(await responds(floating, SITE_PORTS.https))) return [];
   return [
     `${floating} is in use. Choose an unused address. If your own keepalived has it, run on each machine: systemctl disable --now keepalived`,

@@ -1,6 +1,6 @@
 /*
- * Finds out whether an upgrade would lock browsers out. Up to release 1.2.0, a node with TLS ports still
- * served its page unencrypted to all machines. `PlainPorts` ends that.
+ * Finds out for `conclave restart` whether an upgrade would lock browsers out. Up to release 1.2.0, a node
+ * with TLS ports also served its page unencrypted to all machines. Now it refuses that (`plain-ports.ts`).
  */
 
 import { UNLISTED_PROXY } from '../../base/released-phrases.ts';
@@ -12,7 +12,7 @@ import { hasTlsPort } from '../../transport/plain-ports.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
-import { settingsOfNodes, sharedSettings } from '../diagnose/compare-settings.ts';
+import { settingsOfNodes, sharedSettingsIn } from '../diagnose/compare-settings.ts';
 
 const WOULD_CLOSE = `${DO_NOT_RESTART}, because the new release would close its page to other machines. Beside TLS ports, the http port serves only the cluster and its trusted proxies.`;
 
@@ -22,11 +22,11 @@ export async function closedPageWarning(
   cluster: ClusterAnswers,
   config: ClusterConfig,
 ): Promise<string | null> {
-  // `rulesSwitch` came with the same release as the closed ports.
-  const servesEverybody = own.kind === 'up' && own.status.rulesSwitch === undefined;
-  if (!servesEverybody) return null;
+  // Only the status of release 1.2.0 and earlier lacks `rulesSwitch`.
+  const runsOldRelease = own.kind === 'up' && own.status.rulesSwitch === undefined;
+  if (!runsOldRelease) return null;
 
-  const shared = (await settingsOfNodes(cluster, config)).map(sharedSettings).find(Boolean);
+  const shared = sharedSettingsIn(await settingsOfNodes(cluster, config));
   const { nodes } = withShared(config, shared === undefined ? null : validOnly(shared));
   const node = nodes.find(({ id }) => id === own.node);
   if (node === undefined || !hasTlsPort(node) || isLoopbackHost(node.http.host)) return null;
@@ -34,10 +34,11 @@ export async function closedPageWarning(
   if (node.https === undefined && !/^https:/i.test(node.publicUrl ?? ''))
     return `${WOULD_CLOSE} Give ${node.id} an https address in ${config.file}, or set your proxy's URL: npx --no conclave settings publicUrl=https://HOST`;
 
-  // Only its requests reveal a proxy, and it may have sent them all to another node so far.
+  // A proxy that is not listed as trusted would be refused too. Only a node that has had requests from it
+  // warns of it, so all nodes count. A warning that names one of the cluster's own machines does not.
   const ownHosts = nodes.flatMap(({ peer, client, http }) => [peer.host, client.host, http.host]);
-  const proxyAlarm = runningNodes(cluster)
-    .flatMap(({ alarms }) => alarms)
-    .find((it) => it.includes(UNLISTED_PROXY) && !ownHosts.some((host) => it.includes(` ${host} `)));
+  const namesOwnHost = (alarm: string): boolean => ownHosts.some((host) => alarm.includes(` ${host} `));
+  const alarms = runningNodes(cluster).flatMap((status) => status.alarms);
+  const proxyAlarm = alarms.find((alarm) => alarm.includes(UNLISTED_PROXY) && !namesOwnHost(alarm));
   return proxyAlarm === undefined ? null : `${WOULD_CLOSE} A node warns that ${proxyAlarm}`;
 }

@@ -13,30 +13,33 @@ import { readAsOperator } from '../admin/people.ts';
 
 export const DOCTOR_STEP = { text: 'To see what is still to set up:', command: 'npx --no conclave doctor' };
 
-const siteOf = ({ http, https }: NodeConfig): string =>
-  https === undefined ? `http://${formatAddress(http)}` : `https://${formatAddress(https)}`;
-
 /** The URL of the first node's chat page, without a slash at its end. */
-export const firstSite = (nodes: readonly NodeConfig[]): string => nodes.slice(0, 1).map(siteOf).join('');
+export function firstPageUrl([first]: readonly NodeConfig[]): string {
+  if (first === undefined) return '';
+  const { http, https } = first;
+  return https === undefined ? `http://${formatAddress(http)}` : `https://${formatAddress(https)}`;
+}
 
 /**
- * The code follows from the secret, so that a resumed command prints the same link. Other users of the
- * machine can read its hash, so it is too long to be guessed from that.
+ * The code in the link with which the administrator signs up. It is derived from the secret, so that a
+ * resumed command prints the same link. It has 128 bits, because anybody who reads the configuration has its
+ * hash.
  */
 export const firstInvitationCode = (secret: string): string =>
   derive(secret, 'first invitation').subarray(0, 16).toString('hex');
 
-/** A text, and the first invitation's link. */
-export function signUpStep(url: string, code: string): readonly [string, string] {
+export function signUpStep(url: string, code: string): readonly [text: string, link: string] {
   return [
     `Create the administrator's account with this link. It works once, within ${FIRST_INVITATION.days} days:`,
     invitationUrl(url, { code }),
   ];
 }
 
-/** The last lines for a running chat. They have the first invitation's link for as long as that works. */
+/** The last lines to print once the chat runs. They have the sign-up link for as long as that works. */
 export async function closingLines(config: ClusterConfig, url: string): Promise<readonly string[]> {
   const { file, secretFile, firstInvitationHash } = config;
+
+  // While the secret is being rotated, the file has several.
   const codes = secretFile ? readSecretFile(secretFile).secrets.map(firstInvitationCode) : [];
   const code = codes.find((it) => invitationKeyOf(it) === firstInvitationHash);
 

@@ -6,11 +6,13 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { conclaveCommand, shellCommand } from '../../base/shell-command.ts';
 import { formatAddress, formatHost } from '../../config/address.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
+import { clusterJsonSchema } from '../../config/cluster-schema.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
 import { programFile } from '../../config/folders.ts';
 import { loadConfig, resolveConfig } from '../../config/load-config.ts';
@@ -30,14 +32,12 @@ import {
 } from '../https/https-plan.ts';
 import { checkMachines, type Machine } from './check-machines.ts';
 import { checkedHost } from './checked-host.ts';
-import { DOCTOR_STEP, firstInvitationCode, firstSite, loopbackAdvice, signUpStep } from './first-visit.ts';
+import { DOCTOR_STEP, firstInvitationCode, firstPageUrl, loopbackAdvice, signUpStep } from './first-visit.ts';
 import { NIGHTLY_COMMANDS, NIGHTLY_NOTE } from './nightly-timer.ts';
 import { startCluster } from './start-cluster.ts';
 import { isHere, requireUnit, resumable, ssh } from './system.ts';
 import { CliError, EXIT, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
 import { copyCommands, formatSteps } from '../admin/keys.ts';
-import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
-import { clusterJsonSchema } from '../../config/cluster-schema.ts';
 
 /** Without `name`, `cert` and `key` are paths on every machine, and give each node TLS ports of its own. */
 export interface InitOptions extends HttpsOptions {
@@ -53,16 +53,12 @@ interface ConfigOptions extends Pick<InitOptions, 'data' | 'cert' | 'key'> {
 }
 
 const CONFIG_FILE = 'cluster.config.json';
-/** Scripts may still give this option in their answer, although it states the default. */
+/** An option without effect, which is also accepted and ignored at the prompt for the hosts. */
 const INVITE_ONLY = '--invite-only';
 const SUBFOLDER = 'cluster';
 const NIGHTLY_STEP = 'Turn on nightly backups on each machine:';
 
-/**
- * `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next
- * steps.
- */
-export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
+export async function initCommand(hostArguments: readonly string[], options: InitOptions): Promise<number> {
   const { start = false } = options;
   if (start) requireUnit('--start', 'Run init without --start.');
 
@@ -77,29 +73,24 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   if (existing !== undefined && !isResumed)
     throw new CliError(`${existing} already exists. ${newClusterAdvice()}`);
 
-  const machines = hosts.length > 0 ? hosts : await askForHosts();
-  const plan = httpsPlanOf(options, machines);
+  const hosts = hostArguments.length > 0 ? hostArguments : await askForHosts();
+  const plan = httpsPlanOf(options, hosts);
   const [secret = newSecret()] = isResumed ? readSecretFile(secretFile).secrets : [];
   const invitationCode = firstInvitationCode(secret);
 
   // Validate before anything is written.
-  const paths = folder === process.cwd() ? options : withFullPaths(options);
-  const configOptions =
-    plan === null ? paths : { ...(paths.data && { data: paths.data }), site: siteOf(plan) };
-  const text = `${JSON.stringify(configFor(machines, configOptions, invitationCode), null, 2)}\n`;
+  const configOptions = configOptionsOf(options, folder, plan);
+  const text = `${JSON.stringify(configFor(hosts, configOptions, invitationCode), null, 2)}\n`;
   if (isResumed && readFileSync(configFile, 'utf8') !== text) throw otherClusterError(loadConfig(configFile));
   const config = resolveConfig(text, configFile);
   const { nodes } = config;
 
   if (start) {
-    await checkMachines(
-      nodes.map((node) => machineOf(node, config)),
-      plan,
-      isResumed ? config.site : undefined,
-    );
+    const toCheck = nodes.map((node) => machineToCheck(node, config));
+    await checkMachines(toCheck, plan, isResumed ? config.site : undefined);
     for (const { peer } of nodes) refuseOtherFiles(peer.host, files);
   }
-  if (!isResumed) writeFiles({ folder, configFile, secretFile }, text, secret);
+  if (!isResumed) writeFiles(configFile, text, secretFile, secret);
 
   const advice = [...nodeCountAdvice(nodes.length), ...(await loopbackAdvice(nodes, configFile))];
   if (start) return resumable(() => startCluster(config, files, plan, advice));
@@ -108,7 +99,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   return EXIT.ok;
 }
 
-/** The installed command always uses /etc/conclave, so another folder is no way out there. */
+/** With systemd, init always writes to /etc/conclave, so the advice to use another folder would not work. */
 const newClusterAdvice = (): string =>
   systemdTemplate() === null
     ? 'For a new cluster, move it away or run init in another folder.'
@@ -144,27 +135,28 @@ function httpsPlanOf(options: InitOptions, hosts: readonly string[]): HttpsPlan 
   return plan;
 }
 
-function machineOf(node: NodeConfig, { tls }: ClusterConfig): Machine {
-  const own = withoutSitePorts(node);
-  return {
-    peer: node.peer,
-    http: node.http,
-    tls,
-    listens: ENDPOINTS.flatMap((endpoint) => own[endpoint] ?? []),
-  };
+function configOptionsOf(options: InitOptions, folder: string, plan: HttpsPlan | null): ConfigOptions {
+  const paths = folder === process.cwd() ? options : withFullPaths(options);
+  if (plan === null) return paths;
+
+  // With `--name`, the nodes store the certificate themselves, so its paths stay out of the configuration.
+  return { ...(paths.data && { data: paths.data }), site: siteOf(plan) };
 }
 
-function writeFiles(
-  { folder, configFile, secretFile }: Pick<CreatedFiles, 'folder' | 'configFile' | 'secretFile'>,
-  text: string,
-  secret: string,
-): void {
-  makeFolder(folder);
+function machineToCheck(node: NodeConfig, { tls }: ClusterConfig): Machine {
+  const own = withoutSitePorts(node);
+  const listens = ENDPOINTS.flatMap((endpoint) => own[endpoint] ?? []);
+  return { peer: node.peer, http: node.http, tls, listens };
+}
+
+function writeFiles(configFile: string, text: string, secretFile: string, secret: string): void {
+  makeFolder(dirname(configFile));
   writeSecretFile(secretFile, { secrets: [secret], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
 
-  // An earlier cluster's marker would make the new node wait for nodes that don't have its secret.
+  // An earlier cluster may have left a marker that it has grown beyond one node. The new node would then wait
+  // for those nodes, which don't have its secret.
   rmSync(grownMarkerOf(configFile), { force: true });
 }
 
@@ -196,7 +188,7 @@ function printNextSteps(
 
   const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
   const toCopy = folder === process.cwd() ? [configFile, secretFile] : [folder];
-  const [signUpText, signUpLine] = signUpStep(firstSite(nodes), invitationCode);
+  const [signUpText, signUpLine] = signUpStep(firstPageUrl(nodes), invitationCode);
   const steps = formatSteps([
     [`${installStep} Then copy both files to them:`, copyCommands(nodes, toCopy)],
     ...(cert === undefined || key === undefined ? [] : [certificateStep(cert, key)]),
@@ -221,7 +213,7 @@ function printNextSteps(
     '',
     ...(unit === null ? [] : [...NIGHTLY_NOTE, '']),
     ...advice,
-    `To chat, open ${firstSite(nodes)}/, or run: ${conclaveCommand('chat', [], { nodes: clients })}`,
+    `To chat, open ${firstPageUrl(nodes)}/, or run: ${conclaveCommand('chat', [], { nodes: clients })}`,
   );
 }
 

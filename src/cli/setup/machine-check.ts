@@ -17,7 +17,7 @@ import { ADDRESS_UNIT, SITE_PORTS, SiteSchema, type Site } from '../../config/si
 import { tryToListen } from '../../node/settings/start-check.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
 import type { ListenError } from '../../transport/listen-error.ts';
-import { localAddresses, neighborOf } from '../https/local-network.ts';
+import { localAddresses, ownAddressInSubnetOf } from '../https/local-network.ts';
 import { stillRunning } from '../node/preflight.ts';
 import { EXIT, printLines } from '../output.ts';
 
@@ -58,7 +58,7 @@ export async function problemsOfThisMachine(needs: MachineNeeds): Promise<string
   const { listens, reaches, tls, site } = needs;
   const problems = [
     ...(await busyPorts(listens, site)),
-    ...(await Promise.all(reaches.map(ifSilent))).flat(),
+    ...(await Promise.all(reaches.map(unreachablePort))).flat(),
   ];
   if (tls) problems.push(...unusableCertificate(tls));
   if (site !== undefined) problems.push(...outdatedUnits());
@@ -66,7 +66,7 @@ export async function problemsOfThisMachine(needs: MachineNeeds): Promise<string
   return problems;
 }
 
-async function ifSilent({ host, port }: Address): Promise<readonly string[]> {
+async function unreachablePort({ host, port }: Address): Promise<readonly string[]> {
   if (await responds(host, port)) return [];
   return [`port ${port} of ${host} does not respond. Open it in the firewall.`];
 }
@@ -94,13 +94,11 @@ async function busyPorts(listens: MachineNeeds['listens'], site: Site | undefine
 
   for (const port of sitePorts.filter((it) => !ownPorts.has(it))) {
     const advice = port < 1_024 ? ', for example with: systemctl disable --now nginx' : '.';
-    await tryToListen({ host: '', port, listensEverywhere: true }).catch(({ code, message }: ListenError) =>
-      problems.push(
-        code === 'ADDRESS_IN_USE'
-          ? `port ${port} is in use. Stop its program${advice}`
-          : `port ${message.slice(1)}`,
-      ),
-    );
+    await tryToListen({ host: '', port, listensEverywhere: true }).catch(({ code, message }: ListenError) => {
+      if (code === 'ADDRESS_IN_USE') problems.push(`port ${port} is in use. Stop its program${advice}`);
+      // Without a host, the message begins like ":443 may not be used".
+      else problems.push(message.replace(/^:/, 'port '));
+    });
   }
   return problems;
 }
@@ -124,7 +122,10 @@ function unusableCertificate(files: CertificateFiles): readonly string[] {
   }
 }
 
-/** The units of an installation with npm are copies, which an upgrade does not replace. */
+/**
+ * A site needs the unit for keepalived, and a node's unit that allows ports below 1024. An installation with
+ * npm may lack them, because its units are copies that an upgrade does not replace.
+ */
 function outdatedUnits(): readonly string[] {
   const unitText = (unit: string): string =>
     spawnSync('systemctl', ['cat', `${unit}.service`], { encoding: 'utf8' }).stdout ?? '';
@@ -144,7 +145,7 @@ function floatingAddressProblems(floating: string): readonly string[] {
   if (!mayChangeAddresses())
     problems.push('root may not change its addresses. Give this container the capability NET_ADMIN.');
 
-  if (neighborOf(floating) === undefined) {
+  if (ownAddressInSubnetOf(floating) === undefined) {
     const subnets = localAddresses().map(({ interfaceName, subnet }) => `${interfaceName} has ${subnet}`);
     problems.push(
       `no interface has ${floating} in its subnet (${subnets.join(', ')}). Use an unused address in a subnet that all machines share.`,
@@ -156,6 +157,7 @@ function floatingAddressProblems(floating: string): readonly string[] {
 const CAP_NET_ADMIN = 1n << 12n;
 
 function mayChangeAddresses(): boolean {
+  // The line `CapBnd: 000001ffffffffff` has a bit for each capability that this process can ever get.
   const [, mask = '0'] = /^CapBnd:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
   return (BigInt(`0x${mask}`) & CAP_NET_ADMIN) !== 0n;
 }

@@ -1,5 +1,6 @@
 /*
- * A cluster below the floor of the rules cannot be upgraded one node at a time. The first new node would be
+ * Stops `conclave restart` in a cluster that is below `FLOOR`, the oldest version of the chat's rules that
+ * this release serves. Such a cluster cannot be upgraded one node at a time. The first new node would be
  * refused by its peers, or serve nothing, and the second restart would then stop the chat.
  */
 
@@ -36,14 +37,14 @@ export function refuseOlderCluster(id: string, answers: readonly NodeAnswer[]): 
 
 /** Says what shows that the cluster is below the floor; null if nothing does. */
 function olderClusterCause(running: readonly NodeStatus[]): string | null {
-  // Once the cluster has reached the floor, a node that was left behind needs only its own restart.
+  // `behaviour` is the version in use. Once that is high enough, a node left behind needs only its restart.
   if (running.some(({ versions }) => versions.behaviour >= FLOOR)) return null;
 
   const tooOld = running.find(isTooOld);
   if (tooOld !== undefined) return `${tooOld.node} runs Conclave ${tooOld.version}`;
 
-  // A starting node reports older versions while it replays its log. Below the floor, a node of this release
-  // always counts as starting, so only one of an earlier release can tell.
+  // A node reports older versions while it replays its log, so only one that has finished starting can tell.
+  // That is always one of an earlier release, because below the floor this release counts as starting.
   const caughtUp = running.find(({ incarnation, isStarting }) => incarnation !== null && !isStarting);
   return caughtUp === undefined ? null : `The cluster uses data format ${caughtUp.versions.writes}`;
 }

@@ -1,7 +1,8 @@
 /*
- * Finds out whether a node would start again, in two ways. The node has its own permissions, and knows which
- * ports are its own. But after an upgrade it still runs the old release, so only this process knows what the
- * installed one requires.
+ * Finds out whether a node would start again, before `conclave restart` stops it. There are two tests:
+ * - The node tests itself, because only it has its user's permissions, and knows which ports it holds.
+ * - This process tests it too, because after an upgrade the node still runs the old release, and does not
+ *   know what the new one requires.
  */
 
 import { CERTIFICATE_STILL_IN_USE, KEYS_STILL_IN_USE } from '../../base/released-phrases.ts';
@@ -17,12 +18,12 @@ import {
 import { sendAdminRequest } from '../api/admin-request.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
-import { settingsOfNodes, sharedSettings } from '../diagnose/compare-settings.ts';
+import { settingsOfNodes, sharedSettingsIn } from '../diagnose/compare-settings.ts';
 import { configAtRestart, refuseMisspelledDataDir } from '../node/node-config.ts';
 import type { StartOptions } from '../node/preflight.ts';
 import { closedPageWarning } from './closed-page.ts';
 
-/** Returns the warning against restarting this node, or null if it would start and serve its page. */
+/** Returns the warning against restarting the node `own`, or null if it would start and serve its page. */
 export async function restartWarning(
   own: NodeAnswer,
   cluster: ClusterAnswers,
@@ -34,10 +35,16 @@ export async function restartWarning(
   if (reply?.code === 'refused') return reply.message;
 
   const warning = await testThisRelease(own, cluster, options);
-  return warning ?? (reply?.code === 'done' ? null : unusableFileWarning(own));
+  if (warning !== null) return warning;
+
+  const hasTestedItself = reply?.code === 'done';
+  return hasTestedItself ? null : unusableFileWarning(own);
 }
 
-/** A node seems to be down once its address has changed in the file, but still listens at this one. */
+/**
+ * The HTTP address with which the node has started, as saved in its data folder. If the address in the file
+ * has changed since, the node seems to be down, but still listens at this one.
+ */
 function startedAddress({ node }: NodeAnswer, options: StartOptions): string | undefined {
   const { file, dataDir } = loadLeniently(configFilePath(options.config, process.cwd()), () => undefined);
   return readSaved(file, dataDir, node)?.http;
@@ -53,9 +60,10 @@ async function testThisRelease(
     const config = configAtRestart(options, node);
     refuseMisspelledDataDir(config, node);
 
-    // A node that is down has not seen the latest settings, so the cluster is asked too.
+    // Without a secret, a node refuses to start if the cluster stores a public URL or address. A node that is
+    // down may not know of those yet, so ask the others.
     if (isTrial(config)) {
-      const shared = (await settingsOfNodes(cluster, config)).map(sharedSettings).find(Boolean);
+      const shared = sharedSettingsIn(await settingsOfNodes(cluster, config));
       requireSecretOrTrial(config, node, { shared, members: cluster.members });
     }
 
@@ -66,7 +74,7 @@ async function testThisRelease(
   }
 }
 
-/** Only the node's warnings show a file that the operator can read, but the node cannot. */
+/** Without the node's own test, only its warnings show that it cannot read a new secret or certificate. */
 function unusableFileWarning(own: NodeAnswer): string | null {
   const alarms = own.kind === 'up' ? own.status.alarms : [];
   const alarm = alarms.find((it) => it.includes(KEYS_STILL_IN_USE) || it.includes(CERTIFICATE_STILL_IN_USE));

@@ -10,7 +10,7 @@ import { fetchWaysIn } from '../diagnose/exposure.ts';
 import { nameOf, type HttpsPlan } from '../https/https-plan.ts';
 import { startHttps } from '../https/start-https.ts';
 import { printLines, systemdTemplate } from '../output.ts';
-import { closingLines, firstSite } from './first-visit.ts';
+import { closingLines, firstPageUrl } from './first-visit.ts';
 import { NIGHTLY_NOTE, startNightlyBackupsOn } from './nightly-timer.ts';
 import { StepError, isHere, runStep } from './system.ts';
 
@@ -41,7 +41,7 @@ export async function startCluster(
   startNightlyBackupsOn(hosts);
   const https = plan === null ? [] : await startHttps(plan, hosts, { config: config.file });
 
-  const url = plan === null ? firstSite(nodes) : `https://${nameOf(plan)}`;
+  const url = plan === null ? firstPageUrl(nodes) : `https://${nameOf(plan)}`;
   printLines(
     '',
     `The cluster is running: ${verdict}`,

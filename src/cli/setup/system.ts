@@ -58,13 +58,12 @@ export function failureOf(unit: string): string {
  * terminal.
  * @returns its output, or null if it failed.
  */
-export function ssh(host: string, command: string, input = ''): string | null {
-  const { status, stdout } = spawnSync('ssh', ['-o', 'ConnectTimeout=10', '--', host, command], {
-    input,
-    encoding: 'utf8',
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  return status === 0 ? stdout : null;
+export const ssh = (host: string, command: string, input = ''): string | null =>
+  outputOf('ssh', ['-o', 'ConnectTimeout=10', '--', host, command], input);
+
+function outputOf(file: string, args: readonly string[], input: string): string | null {
+  const run = spawnSync(file, args, { input, encoding: 'utf8', stdio: ['pipe', 'pipe', 'inherit'] });
+  return run.status === 0 ? run.stdout : null;
 }
 
 /** Like `isThisMachine`, but also recognizes an alias in DNS. */
@@ -77,16 +76,8 @@ export function isHere(host: string): boolean {
 }
 
 /** Like `ssh`, but needs no login for this machine. */
-export function runOn(host: string, command: string, input = ''): string | null {
-  if (!isHere(host)) return ssh(host, command, input);
-
-  const { status, stdout } = spawnSync('sh', ['-c', command], {
-    input,
-    encoding: 'utf8',
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  return status === 0 ? stdout : null;
-}
+export const runOn = (host: string, command: string, input = ''): string | null =>
+  isHere(host) ? outputOf('sh', ['-c', command], input) : ssh(host, command, input);
 
 /** A step of a set-up has failed after its first change. The message is a sentence. */
 export class StepError extends CliError {}

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkExposure, refusedAtOwnUrl } from '../../../src/cli/diagnose/exposure.ts';
+import { checkExposure, plainUrlBesideTls } from '../../../src/cli/diagnose/exposure.ts';
 import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
 
 /** The findings for a single node on loopback, whose entry in the configuration has these changes. */
@@ -14,7 +14,7 @@ function findings(changes: object, registration = 'invited'): readonly string[] 
     settings: [{ of: 'n1', settings: comparedSettings(config) }],
     registration,
   };
-  return [...refusedAtOwnUrl(exposure), ...checkExposure(exposure)];
+  return [...plainUrlBesideTls(exposure), ...checkExposure(exposure)];
 }
 
 describe('conclave doctor', () => {
