@@ -33,6 +33,7 @@ import {
   type HttpsOptions,
   type HttpsPlan,
 } from './https-plan.ts';
+import { changesTlsPorts } from './site-edit.ts';
 import { setCertificate, startHttps, untilCertified } from './start-https.ts';
 import { configOn, switchSite } from './switch-site.ts';
 
@@ -147,9 +148,7 @@ async function refuseChangedAddresses(config: ClusterConfig, plan: HttpsPlan): P
 
   const urls = [...publicUrls({ ...config, shared }).values()];
   const oldUrls = new Set(urls.filter((url) => url !== `https://${nameOf(plan)}`));
-  // All sites have the same ports, so a move from one site to another keeps them.
-  const movesSite = config.site !== undefined && plan.kind === 'site';
-  const endsTlsPorts = config.nodes.some(hasTlsPort) && !movesSite;
+  const endsTlsPorts = config.nodes.some(hasTlsPort) && changesTlsPorts(config.site, siteOf(plan));
   const ended = [...oldUrls, ...(endsTlsPorts ? ["the nodes' present TLS addresses"] : [])];
   if (ended.length === 0) return;
 

@@ -11,6 +11,13 @@ interface ParsedConfig {
 }
 
 /**
+ * Whether the nodes' TLS addresses and `tls` go. Adding or removing a site replaces them. A move from one
+ * site to another does not, because all sites have the same ports.
+ */
+export const changesTlsPorts = (oldSite: unknown, newSite: Site | undefined): boolean =>
+  (oldSite === undefined) !== (newSite === undefined);
+
+/**
  * Sets or removes the key `site`, the host name under which all nodes serve HTTPS. Also removes each node's
  * `publicUrl`, because the site or the cluster's settings give the URL from now on.
  */
@@ -18,9 +25,7 @@ export function withSite(text: string, site: Site | undefined): string {
   const { nodes, site: before } = parse(text) as ParsedConfig;
 
   const hasSiteChanged = !isDeepStrictEqual(before, site);
-
-  // Adding or removing a site also removes `tls` and the nodes' own TLS addresses. Changing it does not.
-  const replacesTls = (before === undefined) !== (site === undefined);
+  const replacesTls = changesTlsPorts(before, site);
   const nodeKeys = ['publicUrl', ...(replacesTls ? Object.keys(SITE_PORTS) : [])];
   const obsolete: readonly JSONPath[] = [
     ...(replacesTls ? [['tls']] : []),
