@@ -12,7 +12,7 @@ export const EMAIL_HEADINGS = ['email', 'work-email', 'address'] as const;
 
 export type Heading = (typeof EMAIL_HEADINGS)[number] | 'name' | 'unknown';
 
-/** Matches one of these words. A `.` stands for an accented letter, which a shell may have garbled. */
+/** Matches one of these words. A `.` stands for an accented letter, which may have been garbled. */
 const anyOf = (words: string): RegExp => new RegExp(`^(?:${words.replaceAll(' ', '|')})$`, 'u');
 
 const EMAIL = anyOf(
@@ -55,7 +55,10 @@ export function headingOf(cell: string): Heading {
   const words = wordsOf(cell);
   const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(word));
   const isKnown = (word: string): boolean => KNOWN_WORDS.some((pattern) => pattern.test(word));
-  if (!words.every(isKnown)) return 'unknown';
+
+  // A character that could not be decoded may also have been a dash or a no-break space.
+  if (!words.every(isKnown))
+    return cell.includes('\ufffd') ? headingOf(cell.replaceAll('\ufffd', ' ')) : 'unknown';
 
   // Microsoft 365 lists people by their "user principal name". Outlook's "E-mail Display Name" is a name.
   if (has(/^(?:upn|principal)$/) && !has(EMAIL)) return 'work-email';
@@ -66,3 +69,5 @@ export function headingOf(cell: string): Heading {
   if (has(EMAIL)) return has(WORK) ? 'work-email' : 'email';
   return has(ADDRESS) ? 'address' : 'unknown';
 }
+
+export const isHeading = (cell: string): boolean => headingOf(cell) !== 'unknown';

@@ -5,8 +5,9 @@
  */
 
 import { quoteInput } from '../../../chat/text/visible-text.ts';
-import type { NumberedEntry } from './entry.ts';
+import type { Fault } from './entries.ts';
 import { readLines } from './lines.ts';
+import { rowsOf } from './rows.ts';
 import { readTable } from './table.ts';
 
 export type RecipientList =
@@ -18,26 +19,32 @@ export type RecipientList =
 const MAX_RECIPIENTS = 1_000;
 const MAX_LINES = 10_000;
 
-const DELIMITERS = [',', ';', '\t'];
-/** The first line with which a file tells Excel its delimiter. */
-const DELIMITER_LINE = /^"?sep=([^"\n])"?[,;\t]*$/im;
+const HOW_TO_FIX =
+  'Nothing was sent. Correct or remove these entries. Write a name as in Ann <ann@example.com>. In a table, give the right column the heading "Email"';
 
 /** A blank text is a valid list without addresses. The caller limits the text's length. */
 export function readRecipients(list: string): RecipientList {
-  // `"$(cat list.csv)"` turns the byte order mark of UTF-16 into replacement characters.
-  const text = list.replaceAll(/^\ufffd{2}|\ufeff/gm, '').replaceAll(/\r\n?/g, '\n');
-  if (text.trim() === '') return { kind: 'valid', addresses: [] };
+  if (list.trim() === '') return { kind: 'valid', addresses: [] };
 
-  // The last line's break does not begin another line.
-  const lines = (text.endsWith('\n') ? text.slice(0, -1) : text).split('\n', MAX_LINES + 1);
+  const lines = list.trimEnd().split(/\r\n?|\n/, MAX_LINES + 1);
   if (lines.length > MAX_LINES) return invalid('must have at most 10,000 lines');
 
-  const entries = entriesOf(text);
-  const faults = entries.flatMap((entry) => (entry.kind === 'address' ? [] : [entry]));
-  if (faults.length > 0) return invalid(describeFaults(faults));
-  if (entries.length === 0) return invalid('must list at least one email address');
+  const rows = rowsOf(lines);
+  const addresses: string[] = [];
+  const faults: string[] = [];
+  for (const { line, entries } of readTable(rows) ?? readLines(rows, lines)) {
+    for (const entry of entries) {
+      if (typeof entry === 'string') addresses.push(entry);
+      else if (faults.length < MAX_RECIPIENTS) faults.push(`  line ${line}: ${describe(entry)}`);
+    }
+  }
 
-  return withoutDuplicates(entries.flatMap((entry) => (entry.kind === 'address' ? [entry.address] : [])));
+  if (faults.length > 0)
+    return invalid(
+      ['must have exactly one email address for each person:', ...faults, HOW_TO_FIX].join('\n'),
+    );
+  if (addresses.length === 0) return invalid('must list at least one email address');
+  return withoutDuplicates(addresses);
 }
 
 /** Makes one list of valid addresses, which may come from several. */
@@ -50,29 +57,14 @@ export function withoutDuplicates(all: readonly string[]): RecipientList {
 
 const invalid = (problem: string): RecipientList => ({ kind: 'invalid', problem });
 
-/** Reads the text as a table if it has a header row, and otherwise line by line. */
-function entriesOf(text: string): readonly NumberedEntry[] {
-  const declared = DELIMITER_LINE.exec(text);
-  const declaresDelimiter = declared?.index === 0;
-  if (!declaresDelimiter) return readTable(text, DELIMITERS) ?? readLines(text, DELIMITERS);
+function describe({ text, problem }: Fault): string {
+  // A file that is not UTF-8 has lost its accented letters. That matters only in an address, so other words
+  // with such a letter are left out.
+  const isGarbled = (word: string): boolean => word.includes('\ufffd');
+  const words = text.trim().split(/([ ,;]+)/);
+  const garbledAddress = words.find((word) => isGarbled(word) && word.includes('@'));
+  if (garbledAddress !== undefined)
+    return `"${quoteInput(garbledAddress.replaceAll('\ufffd', '?'))}" cannot be read, because the file is not UTF-8. Save it as "CSV UTF-8"`;
 
-  // Remove the declaration. Its line break stays, so that the other lines keep their numbers.
-  const rest = text.slice(declared[0].length);
-  const delimiter = declared[1] ?? ',';
-  return readTable(rest, [delimiter]) ?? readLines(rest.replaceAll(delimiter, '\t'), DELIMITERS);
-}
-
-function describeFaults(faults: readonly Exclude<NumberedEntry, { kind: 'address' }>[]): string {
-  const named = faults.slice(0, MAX_RECIPIENTS).map(({ kind, line, text }) => {
-    const quoted = quoteInput(text.replaceAll(/\s+/g, ' ').trim());
-    return `  line ${line}: "${quoted}" ${kind === 'none' ? 'is not one' : 'has several'}`;
-  });
-  const more = faults.length > named.length ? [`  and ${faults.length - named.length} more`] : [];
-
-  return [
-    'must have exactly one email address for each person:',
-    ...named,
-    ...more,
-    'Nothing was sent. Correct or remove these entries. Write a name as in Ann <ann@example.com>. In a table, give the right column the heading "Email"',
-  ].join('\n');
+  return `"${quoteInput(words.map((word) => (isGarbled(word) ? '…' : word)).join(''))}" ${problem}`;
 }

@@ -1,43 +1,62 @@
 /* Splits a list of recipients into the rows and cells of CSV. */
 
 import { CsvError, parse, type Options } from 'csv-parse/sync';
+import { isHeading } from './headings.ts';
 
 export interface Row {
   /** The number of the line on which the row starts. A quoted cell can span lines. */
   readonly line: number;
-  readonly text: string;
-  /** The cells, without their quotes and surrounding spaces. */
+  /** The cells, trimmed, and with one space for each run of white space. */
   readonly cells: readonly string[];
+  /** The cells that are not empty, as one list of addresses. */
+  readonly text: string;
+  /** The indexes of the cells that have an `@`. */
+  readonly addressColumns: readonly number[];
 }
 
-/** An empty cell, or the rule that PowerShell prints below a header. */
-const BLANK = /^[\s-]*$/;
+/** How many lines are searched for the delimiter and the header. */
+export const TOP_LINES = 30;
 
-/** Returns the rows that are not blank. The text's lines must end in `\n`. */
-export function rowsOf(text: string, delimiters: readonly string[]): readonly Row[] {
-  const lines = text.split('\n');
-  const options = { delimiter: [...delimiters], record_delimiter: '\n', relax_column_count: true };
+const DELIMITERS = ['\t', ';', ','];
 
-  // Typed lists are often not valid CSV. Each line is then read alone, so that a stray quote cannot hide the
-  // lines below it.
-  const records = parseOrNull(text, options) ?? lines.map((line) => parseLineLeniently(line, options));
+/** A cell with at most separators, or the rule that PowerShell prints below a header. */
+const BLANK = /^[ ,;-]*$/;
 
-  // A record takes one line, and one more for each line break in its cells.
-  let start = 0;
-  const rows = records.map((record): Row => {
-    const first = start;
-    start += record.join('').split('\n').length;
-    const cells = record.map((cell) => cell.trim());
-    return { line: first + 1, text: lines.slice(first, start).join(' '), cells };
+/** Returns the rows that are not blank. */
+export function rowsOf(lines: readonly string[]): readonly Row[] {
+  // A first line such as `sep=;` tells Excel the delimiter.
+  const [, declared] = /^"?sep=([^"])"?[,;\t]*$/i.exec(lines[0] ?? '') ?? [];
+  if (declared !== undefined) return splitAt(declared, lines.with(0, ''));
+
+  // Otherwise it is the one that gives the most headings and addresses a cell of their own.
+  const scoreOf = (delimiter: string): number =>
+    splitAt(delimiter, lines.slice(0, TOP_LINES))
+      .flatMap(({ cells }) => (cells.length > 1 ? cells : []))
+      .filter((cell) => isHeading(cell) || /^[^,;@]+@[^,;@]+$/.test(cell)).length;
+  const scores = DELIMITERS.map(scoreOf);
+  return splitAt(DELIMITERS[scores.indexOf(Math.max(...scores))] ?? ',', lines);
+}
+
+function splitAt(delimiter: string, lines: readonly string[]): readonly Row[] {
+  const options = { delimiter, record_delimiter: '\n', relax_column_count: true, ltrim: true };
+
+  // A list with `"Lee, Ann" <ann@example.com>` is not valid CSV. Each line is then read alone, so that a
+  // stray quote cannot hide the lines below it.
+  const records =
+    parseOrNull(lines.join('\n'), options) ??
+    lines.map((line) => parseOrNull(line, { ...options, relax_quotes: true })?.[0] ?? line.split(delimiter));
+
+  let nextLine = 1;
+  return records.flatMap((record) => {
+    const line = nextLine;
+    nextLine += record.join('').split('\n').length;
+
+    const cells = record.map((cell) => cell.replaceAll(/\s+/g, ' ').trim());
+    const text = cells.filter((cell) => cell !== '').join(delimiter === ',' ? ', ' : '; ');
+    const addressColumns = [...cells.keys()].filter((column) => cells[column]?.includes('@'));
+    return cells.every((cell) => BLANK.test(cell)) ? [] : [{ line, cells, text, addressColumns }];
   });
-  return rows.filter(({ cells }) => cells.some((cell) => !BLANK.test(cell)));
 }
-
-/** Parses one line. It tolerates quotes inside a cell, and if that fails, treats quotes as ordinary text. */
-const parseLineLeniently = (line: string, options: Options): readonly string[] =>
-  parseOrNull(line, { ...options, relax_quotes: true })?.[0] ??
-  parseOrNull(line, { ...options, quote: false })?.[0] ??
-  [];
 
 function parseOrNull(text: string, options: Options): readonly (readonly string[])[] | null {
   try {
