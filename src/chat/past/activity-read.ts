@@ -7,7 +7,10 @@ import type { Account } from '../state/records.ts';
 
 const MAX_OPENED = 200;
 
-/** Threads have no marks, and a full list of opened entries drops its oldest. */
+/**
+ * Replays `activity-read` under old rules, when threads had no marks. The command marks a user's mentions and
+ * replies as read. It raises `readUpTo` to the message, or with `only` adds just that one to `opened`.
+ */
 export function activityReadBeforeVersion12(
   state: ChatState,
   caller: Readonly<Account>,
@@ -19,8 +22,7 @@ export function activityReadBeforeVersion12(
   const id = messageId(Math.min(requested, state.messages.length));
   const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
 
-  // Add the message to `opened`, unless its ID is beyond the last message. Then drop all entries that
-  // `readUpTo` covers, which without `only` includes this one.
+  // `opened` keeps only the newest IDs that `readUpTo` does not cover. Without `only`, it covers this one.
   const newlyOpened = id === requested ? [id] : [];
   const opened = [...new Set([...marks.opened, ...newlyOpened])]
     .filter((it) => it > readUpTo)

@@ -4,7 +4,7 @@ import { mayUse } from '../rules/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 
-/** The node checks for a ban before it submits the command. */
+/** Replays `collect` under old rules. They ignored bans, which the node checked before submitting it. */
 export function collectBeforeVersion4(
   state: ChatState,
   source: CommandSource,

@@ -3,7 +3,7 @@ import type { Decision } from '../rules/command.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 
-/** There are no quotas, and no display names. */
+/** Replays the creation of a room under old rules, which had no quotas and no display names. */
 export function createRoomInVersion2(
   state: ChatState,
   caller: Readonly<Account>,

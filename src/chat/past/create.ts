@@ -3,7 +3,7 @@ import { loginChanges } from '../rules/logins.ts';
 import { newPerson, refuseNewAccount, signUpChanges, type NewAccount } from '../rules/new-accounts.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
-/** The name `all` is still allowed. */
+/** Replays a sign-up without an invitation under old rules, which did not reserve the name `all`. */
 export function createInVersion3(
   state: ChatState,
   source: CommandSource,
@@ -23,7 +23,7 @@ export function createInVersion3(
   };
 }
 
-/** Registration is always open, and an account has no `Person` record. */
+/** Replays a sign-up under the oldest rules. Anybody could sign up, and accounts had no `Person` record. */
 export function createBeforeVersion3(
   state: ChatState,
   source: CommandSource,

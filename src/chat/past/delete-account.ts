@@ -5,7 +5,7 @@ import { mayUse } from '../rules/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 
-/** There are no app passwords, and the node checks for a ban before it submits the command. */
+/** Replays an account's deletion under old rules, which had no app passwords, and left bans to the node. */
 export function deleteAccountBeforeVersion4(
   state: ChatState,
   source: CommandSource,

@@ -10,7 +10,7 @@ import type { Account } from '../state/records.ts';
 import { announce, doneWithMessage, findOwnMessage } from '../commands/messages/own-message.ts';
 import { seesBeforeVersion4 } from './sees-message.ts';
 
-/** Only the author can delete a message. */
+/** Replays a message's deletion under old rules, which allowed it only to the author. */
 export function deleteInVersion4(
   state: ChatState,
   caller: Readonly<Account>,
@@ -27,7 +27,7 @@ export function deleteInVersion4(
   ]);
 }
 
-/** Only the author can delete a message, and there are no pins. */
+/** Like `deleteInVersion4`, for still older rules, which had no pins. */
 export function deleteBeforeVersion4(
   state: ChatState,
   caller: Readonly<Account>,

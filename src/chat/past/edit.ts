@@ -5,7 +5,7 @@ import type { Account } from '../state/records.ts';
 import { announce, doneWithMessage, findOwnMessage } from '../commands/messages/own-message.ts';
 import { seesBeforeVersion4 } from './sees-message.ts';
 
-/** Messages have no metadata. */
+/** Replays `edit` under old rules, when messages had no metadata to update. */
 export function editBeforeVersion4(
   state: ChatState,
   caller: Readonly<Account>,

@@ -4,7 +4,7 @@ import { checkProof, loginChanges } from '../rules/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 
-/** A correct password is always enough, and the time of a login is not recorded. */
+/** Replays `login` under old rules. A correct password was enough, and the login's time was not recorded. */
 export function loginBeforeVersion3(
   state: ChatState,
   source: CommandSource,

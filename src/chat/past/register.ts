@@ -3,7 +3,7 @@ import { refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import { newPerson, refuseNewAccount, signUpChanges } from '../rules/new-accounts.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
-/** The name `all` is still allowed. */
+/** Replays a sign-up with an invitation under old rules, which did not reserve the name `all`. */
 export function registerInVersion3(state: ChatState, source: CommandSource, body: Register): Decision<never> {
   if (state.people.registration === 'closed') return refuse('registration-closed', '');
   const invitation = findValidInvitation(state, body.invitation);

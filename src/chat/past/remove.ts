@@ -4,7 +4,7 @@ import { memberForOwner } from '../rules/rooms.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 
-/** Only the owner removes members, and may also remove themselves. */
+/** Replays `remove` under old rules. Only a room's owner could remove members, including themselves. */
 export function removeBeforeVersion4(
   state: ChatState,
   caller: Readonly<Account>,

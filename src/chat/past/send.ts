@@ -8,7 +8,7 @@ import { onlineConnection } from '../state/presence.ts';
 import type { Account } from '../state/records.ts';
 import { findKnown } from '../state/guests.ts';
 
-/** There are no quotas, and no webhooks. */
+/** Replays `send` under old rules, which had no quotas and no webhooks. */
 export function sendInVersion2(
   state: ChatState,
   sender: Readonly<Account>,
@@ -32,7 +32,7 @@ export function sendInVersion2(
   };
 }
 
-/** There are no rooms, and there is no history: a message is removed once it has arrived. */
+/** Replays `send` under the first rules. They had no rooms, and kept a message only until it had arrived. */
 export function sendInVersion1(
   state: ChatState,
   sender: Readonly<Account>,
