@@ -94,11 +94,11 @@ export class ReplyIndex {
    */
   *below(message: MessageId, upTo: MessageId): Generator<Reply, undefined> {
     // For each visited message, the heap has its oldest reply that was not visited yet.
-    const pending: { readonly next: MessageId; readonly reply: Reply }[] = [];
-    const add = (reply: Reply | undefined): void => reply && addToHeap(pending, { next: reply.id, reply });
+    const pending: { readonly key: MessageId; readonly reply: Reply }[] = [];
+    const add = (reply: Reply | undefined): void => reply && addToHeap(pending, { key: reply.id, reply });
     add(this.firstTo(message));
 
-    for (let top = takeLowest(pending); top !== undefined && top.next <= upTo; top = takeLowest(pending)) {
+    for (let top = takeLowest(pending); top !== undefined && top.key <= upTo; top = takeLowest(pending)) {
       const { reply } = top;
       add(this.firstTo(reply.parent, reply.id));
       add(this.firstTo(reply.id));

@@ -36,7 +36,8 @@ export interface Span {
 
 /** One input of the merge, which is one conversation. */
 interface MergeSource {
-  next: MessageId;
+  /** Its next ID, by which the heap orders it. */
+  key: MessageId;
   readonly rest: IdSequence;
 }
 
@@ -115,7 +116,7 @@ export function* mergeConversationIds(
 
     const rest = idsWithin(state.conversations.lines.of(index), span);
     const first = rest.next();
-    if (first.done !== true) sources.push({ next: first.value, rest });
+    if (first.done !== true) sources.push({ key: first.value, rest });
   }
 
   // With a heap, each ID takes few steps, however many conversations there are.
@@ -126,14 +127,14 @@ export function* mergeConversationIds(
 /** Yields the IDs of a heap of sources in order. */
 function* drain(sources: MergeSource[]): IdSequence {
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
-    yield source.next;
+    yield source.key;
 
     // The source at the top advances to its next ID, and sinks to its new place.
     const next = source.rest.next();
     if (next.done === true) {
       takeLowest(sources);
     } else {
-      source.next = next.value;
+      source.key = next.value;
       siftDown(sources, source);
     }
   }

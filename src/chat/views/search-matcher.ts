@@ -1,4 +1,7 @@
-/* Decides whether a message matches a search. Search texts and filters only propose the lines to check. */
+/*
+ * Decides whether a message matches a search. The faster scan in `state/messages/slab-search.ts` only
+ * proposes lines. A "line" is one stored item of a conversation, and a message with files may have several.
+ */
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { countCopy, countEntries } from '../../base/work.ts';
@@ -18,7 +21,7 @@ const PARSED_PER_UNIT = 4;
 /** Checks messages against the words and filters of a search. */
 export class Matcher {
   readonly #reader: MessageReader;
-  /** What a match must contain, the longest word first. A filter for files adds the mark `HAS_FILE`. */
+  /** What a match must contain, the longest word first. A file appears in a text as the word `HAS_FILE`. */
   readonly #words: readonly string[];
   /** The names after `from:`. If there are any, one of them must be the author's. */
   readonly #from: readonly string[];
@@ -42,12 +45,13 @@ export class Matcher {
     this.#unknownNames = from.filter((name) => findKnown(reader.state, reader.account, name) === undefined);
   }
 
-  /** Every match in this conversation, or in any, has one of these clues. */
+  /** What the faster scan must look for. Every match has one of these. @param conversation null for any. */
   clues(conversation: ConversationIndex | null): readonly Clue[] {
     const words = this.#needsLink ? [HAS_LINK, ...this.#words] : this.#words;
     const byAuthor = { words, authors: this.#from, conversation };
     if (this.#unknownNames.length === 0) return [byAuthor];
 
+    // A match may also contain the literal text `from:name`. With several names, all begin with `from:`.
     const filterAsText = this.#unknownNames.length === 1 ? `from:${this.#unknownNames[0]}` : 'from:';
     return [byAuthor, { words: [filterAsText, ...words], authors: [], conversation }];
   }
@@ -59,9 +63,11 @@ export class Matcher {
    */
   *match(id: MessageId): Pausing<Line | null> {
     const reader = this.#reader;
-    const text = this.#checked.includes(id) ? null : this.#textOf(id);
+    if (this.#checked.includes(id)) return null;
+    const text = this.#textOf(id);
     if (text === null) return null;
 
+    // Read the other lines of the message, if it may have any.
     const isWhole = !mayBePart(reader.head(id)?.kind ?? 'text', text);
     const ids = isWhole ? [id] : yield* this.#linesAround(id);
     const texts: (string | null)[] = [];
@@ -78,8 +84,9 @@ export class Matcher {
     };
     if (!this.#words.every(has)) return null;
 
-    const result = ids[texts.findIndex((it) => it?.includes(this.#words[0] ?? ''))] ?? id;
-    const line = yield* readWithoutBlocking(reader.state, () => reader.line(result));
+    const [longestWord = ''] = this.#words;
+    const resultId = ids[texts.findIndex((it) => it?.includes(longestWord))] ?? id;
+    const line = yield* readWithoutBlocking(reader.state, () => reader.line(resultId));
     if (line === null) return null;
     if (line.wallTimeMs < this.#period.sinceMs || line.wallTimeMs >= this.#period.untilMs) return null;
 
@@ -87,7 +94,8 @@ export class Matcher {
     const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
     if (!isFromSender && !this.#unknownNames.some((name) => has(`from:${name}`))) return null;
 
-    return !this.#needsLink || (yield* this.#hasLink(ids)) ? line : null;
+    if (this.#needsLink && !(yield* this.#hasLink(ids))) return null;
+    return line;
   }
 
   /** Returns the searchable text of a line, if the reader may read it. */

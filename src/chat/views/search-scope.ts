@@ -1,6 +1,6 @@
 /*
- * The conversations that a search covers. Their lists of lines tell which slabs (blocks of messages) the
- * search can skip. Those lists are not secret, so nothing here depends on what a text says.
+ * The conversations that a search covers. Each has a list of the IDs of its lines. A search can skip a slab
+ * (a block of stored messages) if none of those IDs is in its range. This reads no text, so it reveals none.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
@@ -10,8 +10,8 @@ import { budgets } from '../state/budgets.ts';
 import type { SearchedSlab } from '../state/messages/slab-search.ts';
 import type { MessageReader } from './message-reader.ts';
 
-/** For one slab, at most this many conversations are asked whether they have a line in it. */
-const MAX_ASKED = 8;
+/** `lineIn` looks at no more conversations than this, which bounds its work for a user with many. */
+const MAX_TRIES = 8;
 
 export class SearchScope {
   /** How many lines the conversations have, including hidden ones. */
@@ -20,8 +20,8 @@ export class SearchScope {
   #firstId = Infinity;
   readonly #reader: MessageReader;
   readonly #conversations: ConversationIndex[] = [];
-  /** The position in `#conversations` of the one to ask next. */
-  #asked = 0;
+  /** The position in `#conversations` of the one that `lineIn` tries next. */
+  #nextToTry = 0;
 
   private constructor(reader: MessageReader) {
     this.#reader = reader;
@@ -57,19 +57,19 @@ export class SearchScope {
       }
   }
 
-  /** A readable line with an ID in the slab's range; or else whether there may be one. */
+  /** Finds a line of the scope in the slab's range of IDs. Returns `unknown` if it gave up before the end. */
   *lineIn({ range }: SearchedSlab): Pausing<MessageId | 'none' | 'unknown'> {
     if (range.highest.id < this.#firstId) return 'none';
     const { length } = this.#conversations;
 
-    // The conversation that had a line in the last slab is asked first, because it usually has one here too.
-    for (let tries = Math.min(length, MAX_ASKED); tries > 0; tries -= 1) {
+    // The conversation that had a line in the last slab is tried first, because it usually has one here too.
+    for (let tries = Math.min(length, MAX_TRIES); tries > 0; tries -= 1) {
       while (this.#reader.turn.isOver()) yield;
-      const id = this.#lastLineIn(range, this.#conversations[this.#asked]);
+      const id = this.#lastLineIn(range, this.#conversations[this.#nextToTry]);
       if (id !== NO_MESSAGE) return id;
-      this.#asked = (this.#asked + 1) % length;
+      this.#nextToTry = (this.#nextToTry + 1) % length;
     }
-    return length > MAX_ASKED ? 'unknown' : 'none';
+    return length > MAX_TRIES ? 'unknown' : 'none';
   }
 
   #lastLineIn(

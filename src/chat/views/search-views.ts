@@ -3,8 +3,9 @@
  *
  * Messages are stored in blocks called slabs, and each slab knows the range of its IDs and times. A search
  * takes the slabs in the order of their newest lines. It asks each for its candidates, and has the `Matcher`
- * check those. The "frontier" is the newest line of the slabs that are left. A match above it is "settled",
- * and only settled matches are returned. If the searched conversations have few lines, it checks just those.
+ * check those. The "frontier" is the newest line of the slabs that are left. No later slab can have a match
+ * above it, so a match there is "settled", and can be returned. If the searched conversations have few lines,
+ * the search skips the slabs, and checks those lines.
  *
  * A page ends when it is full, or when its slabs have cost too much. That cost does not depend on what any
  * text says, so neither does the cursor. A line's time and ID never change, so no page skips or repeats a
@@ -107,9 +108,10 @@ function* scan(
   return yield* new Scan(reader, query, order).page(only);
 }
 
-/** An item of a heap that returns the highest ID or time first. */
+/** A slab or a candidate in a heap. */
 interface Ranked<Value> {
-  readonly next: number;
+  /** Its highest ID or time, negated so that the min-heap returns the newest first. */
+  readonly key: number;
   /** No line of the messages that it may match has a higher ID or time. */
   readonly ceiling: number;
   readonly value: Value;
@@ -123,8 +125,8 @@ class Scan {
   readonly #matcher: Matcher;
   /** The newest matches so far, newest first. One more than a page holds shows that there is another page. */
   readonly #matches: Line[] = [];
-  /** A line from each of the last slabs that were searched. One of them can become the cursor. */
-  readonly #passedLines: MessageId[] = [];
+  /** A line from each of the last slabs that were searched. A page that ends early may use one. */
+  readonly #possibleCursors: MessageId[] = [];
 
   constructor(reader: MessageReader, query: TimeSearchQuery, order: Order) {
     this.#reader = reader;
@@ -137,11 +139,12 @@ class Scan {
   *page(only: ConversationIndex | null): Pausing<TimeSearchPage> {
     const scope = yield* SearchScope.of(this.#reader, only);
     const isCovered = (it: Candidate): boolean =>
-      (only ?? it.conversation) === it.conversation && this.#mayCover(it, it);
+      (only === null || it.conversation === only) && this.#mayCover(it, it);
     const search = yield* this.#reader.searchSlabs(this.#matcher.clues(only), isCovered);
     const slabs = yield* this.#newestFirst(search);
 
-    if (scope.lineCount <= Math.min(LINES_PER_SLAB * slabs.length, budgets.directLines)) {
+    const hasFewLines = scope.lineCount <= Math.min(LINES_PER_SLAB * slabs.length, budgets.directLines);
+    if (hasFewLines) {
       for (const ids of scope.batches()) yield* this.#checkLines(ids);
     } else {
       const earlyPage = yield* this.#checkSlabs(scope, search, slabs);
@@ -149,7 +152,8 @@ class Scan {
     }
 
     const found = this.#matches.slice(0, budgets.foundLines);
-    return { found, next: found.length < this.#matches.length ? (found.at(-1) ?? null) : null };
+    const hasMore = found.length < this.#matches.length;
+    return { found, next: hasMore ? (found.at(-1) ?? null) : null };
   }
 
   /** A heap of the slabs that the query's cursor and dates cover. */
@@ -169,7 +173,7 @@ class Scan {
 
   #ranked<Value>(value: Value, newest: TimePosition): Ranked<Value> {
     const key = this.#order.keyOf(newest);
-    return { next: -key, ceiling: key + SPREAD, value };
+    return { key: -key, ceiling: key + SPREAD, value };
   }
 
   /** Whether the query may cover a message that has a line within these IDs and times. */
@@ -181,7 +185,7 @@ class Scan {
     return isInPeriod && (before === null || keyOf(lowest) - SPREAD <= keyOf(before));
   }
 
-  /** Returns a page if it stops early, and null once the page is full or no slab is left. */
+  /** Fills `#matches` until the page is full or no slab is left. Returns a page only if it stops earlier. */
   *#checkSlabs(
     scope: SearchScope,
     search: SlabSearch,
@@ -198,8 +202,8 @@ class Scan {
 
       const line = yield* scope.lineIn(slab);
       if (line === 'none') continue;
-      if (line !== 'unknown') this.#passedLines.push(line);
-      if (this.#passedLines.length > MAX_CURSOR_TRIES) this.#passedLines.shift();
+      if (line !== 'unknown') this.#possibleCursors.push(line);
+      if (this.#possibleCursors.length > MAX_CURSOR_TRIES) this.#possibleCursors.shift();
 
       yield* this.#checkCandidates(yield* search.candidatesIn(slab));
       // After an import, many slabs span the cursor's time. They bring no progress, so they cost nothing.
@@ -280,8 +284,9 @@ class Scan {
     const isSettled = (line: Line): boolean => this.#order.keyOf(line) > frontier;
     const found = this.#matches.filter(isSettled);
 
+    // The oldest settled line makes the best cursor, because the next page then repeats the least work.
     let next = found.at(-1) ?? null;
-    for (const id of this.#passedLines) {
+    for (const id of this.#possibleCursors) {
       while (reader.turn.isOver()) yield;
       const line = yield* readWithoutBlocking(reader.state, () => reader.line(id));
       const isPossible = line !== null && isSettled(line) && this.#isBeforeCursor(line);

@@ -1,5 +1,5 @@
 /*
- * A binary min-heap in an array. The item at position n has a lower `next` than its two children, at 2n + 1
+ * A binary min-heap in an array. The item at position n has a lower key than its two children, at 2n + 1
  * and 2n + 2. Unlike a sort, building one can pause, and costs little if only the first items are needed.
  */
 
@@ -8,7 +8,7 @@ import { countEntries } from '../../../base/work.ts';
 import type { Turn } from '../budgets.ts';
 
 interface Item {
-  readonly next: number;
+  readonly key: number;
 }
 
 /** Rearranges the items into a heap. */
@@ -22,20 +22,20 @@ export function* buildHeap(items: Item[], turn: Turn): Pausing<void> {
 }
 
 export function addToHeap<Added extends Item>(heap: Added[], item: Added): void {
-  // The item begins at the end, and moves up while its parent has a higher `next`.
+  // The item begins at the end, and moves up while its parent has a higher key.
   let at = heap.length;
-  for (
-    let parent = heap[(at - 1) >> 1];
-    parent !== undefined && parent.next > item.next;
-    parent = heap[(at - 1) >> 1]
-  ) {
+  while (at > 0) {
+    const parentAt = (at - 1) >> 1;
+    const parent = heap[parentAt];
+    if (parent === undefined || parent.key <= item.key) break;
+
     heap[at] = parent;
-    at = (at - 1) >> 1;
+    at = parentAt;
   }
   heap[at] = item;
 }
 
-/** Removes and returns the item with the lowest `next`. */
+/** Removes and returns the item with the lowest key. */
 export function takeLowest<Taken extends Item>(heap: Taken[]): Taken | undefined {
   const [lowest] = heap;
   const last = heap.pop();
@@ -43,16 +43,16 @@ export function takeLowest<Taken extends Item>(heap: Taken[]): Taken | undefined
   return lowest;
 }
 
-/** Puts an item at this position, and moves it down while a child has a lower `next`. */
+/** Puts an item at this position, and moves it down while a child has a lower key. */
 export function siftDown(heap: Item[], item: Item, start = 0): void {
   let at = start;
   for (;;) {
     countEntries(1);
     const left = heap[2 * at + 1];
     const right = heap[2 * at + 2];
-    const isRight = right !== undefined && left !== undefined && right.next < left.next;
+    const isRight = right !== undefined && left !== undefined && right.key < left.key;
     const child = isRight ? right : left;
-    if (child === undefined || item.next <= child.next) break;
+    if (child === undefined || item.key <= child.key) break;
 
     heap[at] = child;
     at = 2 * at + (isRight ? 2 : 1);

@@ -3,7 +3,7 @@
  * concatenated. One `indexOf` then replaces decoding and normalizing 2,000 messages. A text ends with a
  * "mark" for each of the filters `has:file` and `has:link` that it passes, so those are found like words.
  *
- * The layout has four parts:
+ * `searchTextsOf` writes them, and a `Probe` searches them. The layout has four parts:
  * - The slab's filter (`slab-filter.ts`), which the node takes off and keeps in memory.
  * - The number of texts, as a u32.
  * - A table with one row for each text.
@@ -25,11 +25,13 @@ const ID = 0;
 const TIME = 8;
 /** Where the text ends within the last part. */
 const END = 16;
+/** Where the line's record is in the slab. */
 const OFFSET = 20;
 const CONVERSATION = 24;
 const SENDER = 28;
 /** The hash of the author's name, in lower case. */
 const AUTHOR = 32;
+/** 1 if the line's message may have other lines. */
 const MAY_BE_PART = 36;
 const ROW_BYTES = 37;
 
@@ -44,7 +46,7 @@ const MARKS = [HAS_FILE, HAS_LINK];
 const NO_MARK = '';
 /** An offset beyond all texts. */
 const NO_HIT = 2 ** 30 - 1;
-/** A longer word has enough grams in this many characters. */
+/** Only this much of a word is looked up in a filter. That is selective enough. */
 const MAX_PROBED_CHARACTERS = 32;
 
 /** The labels in a filter, which say that an author or a conversation has a text with this mark. */
@@ -52,8 +54,8 @@ const byAuthor = (name: string, mark: string): string => `${mark}@${name}`;
 const inConversation = (index: ConversationIndex, mark: string): string => `${mark}#${index}`;
 
 /**
- * Whether a line may be one of the several lines of a message with files. A line without a file is a whole
- * message, unless an edit has removed its file. An edited notice keeps its kind.
+ * A message with several files is stored as several lines, its "parts". Returns false if this line is a whole
+ * message. Only a plain `text` without a file certainly is. In another kind, an edit may have removed a file.
  */
 export const mayBePart = (kind: LineKind, searchable: string): boolean =>
   kind !== 'text' || searchable.includes(HAS_FILE);
@@ -71,7 +73,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
 
   const labels = new Set<string>();
   let [row, end] = [TABLE_AT, 0];
-  for (const { line, offset, text, mayHaveOthers } of rows) {
+  for (const { line, offset, text, mayHaveOtherLines } of rows) {
     const author = line.from.toLowerCase();
     end += bytes.write(text, textsAt + end);
     bytes.writeDoubleLE(line.id, row + ID);
@@ -81,7 +83,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
     bytes.writeUInt32LE(line.conversation, row + CONVERSATION);
     bytes.writeUInt32LE(line.sender, row + SENDER);
     bytes.writeInt32LE(hashOf(author), row + AUTHOR);
-    bytes.writeUInt8(Number(mayHaveOthers), row + MAY_BE_PART);
+    bytes.writeUInt8(Number(mayHaveOtherLines), row + MAY_BE_PART);
     row += ROW_BYTES;
 
     for (const mark of [NO_MARK, ...MARKS.filter((it) => text.includes(it))])
@@ -103,7 +105,7 @@ interface Row {
   readonly offset: number;
   readonly text: string;
   /** False if the line is certainly a whole message. */
-  readonly mayHaveOthers: boolean;
+  readonly mayHaveOtherLines: boolean;
 }
 
 function* rowsOf(slab: Uint8Array): Generator<Row> {
@@ -119,9 +121,9 @@ function* rowsOf(slab: Uint8Array): Generator<Row> {
     // No word contains a line break, so a match never spans two texts.
     const linkMark = mayContainLink(line.text) && containsLink(line.text) ? `${HAS_LINK}\n` : '';
     const text = `${searchableText(line.text)}\n${linkMark}`;
-    const mayHaveOthers =
+    const mayHaveOtherLines =
       mayBePart(line.kind, text) && (isContinued(line) || !beginsMessage(view, next, line.id + 1));
-    yield { line, offset, text, mayHaveOthers };
+    yield { line, offset, text, mayHaveOtherLines };
   }
 }
 
@@ -145,7 +147,7 @@ export interface Candidate extends TextOrigin {
   readonly offset: number;
 }
 
-/** What every match has. */
+/** What a message must have to match a search. It narrows the search down to candidates. */
 export interface Clue {
   /** Words and marks, all of which are in some line of the message. */
   readonly words: readonly string[];
@@ -197,35 +199,51 @@ export class Probe {
     const textsAt = TABLE_AT + ROW_BYTES * table.getUint32(0, true);
     const texts = Buffer.from(buffer, byteOffset + textsAt, length - textsAt);
 
-    // Each word's next hit is remembered, so that no part of the texts is scanned twice for it.
-    let [start, end] = [0, 0];
-    const hits = this.#needles.map(() => -1);
-    const hasWord = (needle: Buffer, word: number): boolean => {
-      if ((hits[word] ?? 0) < start) {
-        const hit = texts.indexOf(needle, start);
-        hits[word] = hit === -1 ? NO_HIT : hit;
-      }
-      return (hits[word] ?? 0) < end;
-    };
-
-    const [first] = this.#needles;
-    const isCandidate = (row: number): boolean => {
-      start = end;
-      end = table.getUint32(row + END, true);
-      if (this.#conversation !== null && table.getUint32(row + CONVERSATION, true) !== this.#conversation)
-        return false;
-      if (first !== undefined && !hasWord(first, 0)) return false;
-      if (this.#authors.size > 0 && !this.#authors.has(table.getInt32(row + AUTHOR, true))) return false;
-      return table.getUint8(row + MAY_BE_PART) !== 0 || this.#needles.every(hasWord);
-    };
+    const finders = this.#needles.map((needle) => new WordFinder(texts, needle));
 
     for (let from = TABLE_AT; from < textsAt; from += ROW_BYTES * rowsAtOnce) {
       const below = Math.min(textsAt, from + ROW_BYTES * rowsAtOnce);
       const candidates: Candidate[] = [];
-      for (let row = from; row < below && hits[0] !== NO_HIT; row += ROW_BYTES)
-        if (isCandidate(row)) candidates.push(candidateAt(table, row));
+      for (let row = from; row < below && finders[0]?.nextHit !== NO_HIT; row += ROW_BYTES)
+        if (this.#isCandidate(table, row, finders)) candidates.push(candidateAt(table, row));
       yield candidates;
     }
+  }
+
+  #isCandidate(table: DataView, row: number, finders: readonly WordFinder[]): boolean {
+    if (this.#conversation !== null && table.getUint32(row + CONVERSATION, true) !== this.#conversation)
+      return false;
+
+    // A text begins where that of the previous row ends.
+    const start = row === TABLE_AT ? 0 : table.getUint32(row - ROW_BYTES + END, true);
+    const end = table.getUint32(row + END, true);
+    if (finders[0]?.isIn(start, end) === false) return false;
+    if (this.#authors.size > 0 && !this.#authors.has(table.getInt32(row + AUTHOR, true))) return false;
+
+    // The other words may be in another line of the same message.
+    if (table.getUint8(row + MAY_BE_PART) !== 0) return true;
+    for (const finder of finders) if (!finder.isIn(start, end)) return false;
+    return true;
+  }
+}
+
+/** Finds a word in ascending ranges of the texts. It remembers its next hit, so it scans no byte twice. */
+class WordFinder {
+  nextHit = -1;
+  readonly #texts: Buffer;
+  readonly #word: Buffer;
+
+  constructor(texts: Buffer, word: Buffer) {
+    this.#texts = texts;
+    this.#word = word;
+  }
+
+  isIn(start: number, end: number): boolean {
+    if (this.nextHit < start) {
+      const hit = this.#texts.indexOf(this.#word, start);
+      this.nextHit = hit === -1 ? NO_HIT : hit;
+    }
+    return this.nextHit < end;
   }
 }
 

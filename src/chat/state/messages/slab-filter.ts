@@ -2,9 +2,10 @@
  * A Bloom filter of a slab (a block of stored messages). It stays in memory, and tells a search which slabs
  * it need not read from the disk. It may pass a slab in vain, but never rejects one that has a match.
  *
- * A search finds parts of words, so the filter holds "grams": the short sequences of characters within each
- * word, and the seven characters around each space. A text that contains a word has all its grams too. The
- * filter also holds "labels", such as an author's name. A "key" is the hash that selects one bit.
+ * A search finds parts of words, so the filter holds "grams", which are short runs of characters. `raft` has
+ * `ra`, `af`, `ft`, `raf`, `aft` and `raft`. For phrases, `raft log` also has `aft log`. A text that contains
+ * a word has all its grams too. The filter also holds "labels", such as an author's name. Each gram or label
+ * gives a few "keys", which are 32-bit hashes, and each key sets one bit.
  */
 
 /** With English texts, about two in five bits end up set. */
@@ -17,13 +18,14 @@ export const filterBytes = (slabBytes: number): number =>
 
 /** From here on come the scripts of East Asia. One of their characters says as much as two letters. */
 const FIRST_WIDE = 0x2e80;
+/** The gram of a space has this many characters on each side. */
 const AROUND_SPACE = 3;
 
 /** Odd multipliers, each of which makes another key of one hash. */
 const MULTIPLIERS = [0x85eb_ca6b, 0xc2b2_ae35, 0x27d4_eb2f, 0x1656_67b1, 0xcc9e_2d51, 0x1b87_3593];
 /**
- * The keys of a gram, by its length. A short word has few grams, so each must set more bits. Seven characters
- * tell a rare word from a common one with another ending.
+ * How many keys a gram gives, indexed by its length. A short word has few grams, so each must set more bits.
+ * Lengths with 0 are left out. The length 7 tells a rare word from a common one with another ending.
  */
 const KEYS_BY_LENGTH = [0, 0, 3, 2, 1, 1, 0, 1];
 
@@ -55,19 +57,22 @@ export function visitKeysOfText(text: string, visit: Visit): void {
   }
 }
 
+/** Visits the keys of the grams that begin at this character. The hash of each extends that of the last. */
 function visitGramsAt(word: string, start: number, visit: Visit): void {
-  for (let at = start, hash = 0, length = 0; at < word.length && length < KEYS_BY_LENGTH.length; at++) {
+  for (let at = start, hash = 0, length = 0; at < word.length; at++) {
     const code = word.charCodeAt(at);
     length += code < FIRST_WIDE ? 1 : 2;
+    if (length >= KEYS_BY_LENGTH.length) return;
+
     hash = withCharacter(hash, code);
-    if (length < KEYS_BY_LENGTH.length) visitKeys(hash, KEYS_BY_LENGTH[length] ?? 0, visit);
+    visitKeys(hash, KEYS_BY_LENGTH[length] ?? 0, visit);
   }
 }
 
 export const visitKeysOfLabel = (label: string, visit: Visit): void =>
   visitKeys(hashOf(label), MULTIPLIERS.length, visit);
 
-/** Scales a key to the filter's bits. */
+/** Scales a key from its 2 ** 32 values to the filter's bits, of which each byte has 2 ** 3. */
 const bitOf = (filter: Uint8Array, key: number): number => ((key >>> 0) * (filter.length / 2 ** 29)) | 0;
 
 export function addKey(filter: Uint8Array, key: number): void {

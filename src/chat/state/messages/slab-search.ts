@@ -1,9 +1,10 @@
 /*
- * Finds the candidates of one search, slab by slab. A slab is a block of stored messages. It is "prepared" if
- * it has search texts (`search-texts.ts`); otherwise all its texts are candidates.
+ * Finds the "candidates" of one search, which are the texts that may match. `views/search-views.ts` asks for
+ * them slab by slab, and checks each. A slab is a block of stored messages. It is "prepared" if it has search
+ * texts (`search-texts.ts`); otherwise all its texts are candidates.
  *
  * The search keeps the slabs that existed when it began. Their bytes never change, so it also finds a message
- * that an edit or a compaction moves meanwhile.
+ * that an edit or a compaction moves to another slab meanwhile. `index.moves` counts such moves.
  */
 
 import { PendingReads, type Pausing } from '../../../base/cold-store.ts';
@@ -49,11 +50,13 @@ export function* beginSearch(index: MessageIndex, heap: MessageHeap, query: Slab
     slabs.push(slab);
   }
 
-  // Whether a slab passes its filter also depends on hidden texts, and shows in the time that a search takes.
-  // So a chat that is quick to scan does without the filters.
+  // A filter also has the words of texts that the user may not read, so a search's duration could hint at
+  // them. A chat that is small enough to scan quickly therefore does without filters.
   const usesFilters = heap.bytes > budgets.unfilteredBytes;
-  // A message that has moved during a pause may be in none of the listed slabs.
-  const search = new SlabSearch(index, index.moves === moves ? slabs : heap.freeze(), usesFilters, query);
+
+  // A message that has moved during a pause may be in none of the listed slabs, so they are listed anew.
+  const hasMoved = index.moves !== moves;
+  const search = new SlabSearch(index, hasMoved ? heap.freeze() : slabs, usesFilters, query);
 
   for (const clue of query.clues) yield* search.lookFor(clue);
   return search;
@@ -67,7 +70,8 @@ export class SlabSearch {
   readonly #probes: Probe[] = [];
   readonly #isWanted: (candidate: Candidate) => boolean;
   readonly #turn: Turn;
-  #spare: Uint8Array | undefined;
+  /** The memory that is reused for reading "cold" slabs, which are on the disk. */
+  #readBuffer: Uint8Array | undefined;
 
   constructor(index: MessageIndex, slabs: FrozenSlabs, usesFilters: boolean, { isWanted, turn }: SlabQuery) {
     this.#index = index;
@@ -92,10 +96,7 @@ export class SlabSearch {
     const slab = this.#slabs[number];
     if (slab === undefined) return [];
 
-    // A record that the index does not point to is a deleted or former text, unless it has moved meanwhile.
-    const isWanted = (it: Candidate): boolean =>
-      (this.#index.moves !== this.#movesAtStart || this.#index.isStoredAt(it.id, number, it.offset)) &&
-      this.#isWanted(it);
+    const isWanted = (it: Candidate): boolean => this.#mayBeCurrent(it, number) && this.#isWanted(it);
 
     const searchTexts = slab.searchTexts?.bytes;
     if (searchTexts === undefined) return yield* this.#allTextsIn(slab, isWanted);
@@ -109,21 +110,26 @@ export class SlabSearch {
       for (const some of probe.candidatesIn(bytes, budgets.turn)) {
         for (const it of some) if (isWanted(it)) candidates.push(it);
 
-        // These rows count as a whole turn, so that hidden hits do not decide when the search yields.
+        // A batch always counts as a whole turn. Otherwise the pauses would reveal hits in unreadable texts.
         countEntries(budgets.turn);
         while (this.#turn.isOver()) yield;
       }
     return candidates;
   }
 
+  /** False for a deleted or former text, to which the index does not point. After any move, always true. */
+  #mayBeCurrent({ id, offset }: Candidate, slabNumber: number): boolean {
+    return this.#index.moves !== this.#movesAtStart || this.#index.isStoredAt(id, slabNumber, offset);
+  }
+
   /** The result is valid until the next call. */
   *#read(searchTexts: SearchTexts['bytes'], slab: MessageSlab): Pausing<Uint8Array> {
-    if (slab.cold !== null) this.#spare ??= new Uint8Array(2 * slab.usedBytes);
-    const bytes = yield* resultOf<Uint8Array>((done) => searchTexts.readAll(done, this.#spare));
+    if (slab.cold !== null) this.#readBuffer ??= new Uint8Array(2 * slab.usedBytes);
+    const bytes = yield* resultOf<Uint8Array>((done) => searchTexts.readAll(done, this.#readBuffer));
     if (bytes !== undefined) return bytes;
 
-    // The abandoned read still writes to the spare memory.
-    this.#spare = undefined;
+    // The caller did not wait. The unfinished read still writes to the buffer, so that cannot be reused.
+    this.#readBuffer = undefined;
     return searchTexts.readAllSync();
   }
 
@@ -138,8 +144,10 @@ export class SlabSearch {
     const words = clue.words.slice(0, MAX_WORDS);
     let best = { probe: new Probe({ ...clue, words }), passed: Infinity };
 
+    // Each word is tried as the first one, on a sample of the filters.
     const step = Math.ceil(this.#slabs.length / SAMPLED_SLABS);
-    for (const word of this.#usesFilters && words.length > 1 ? words : []) {
+    const wordsToTry = this.#usesFilters && words.length > 1 ? words : [];
+    for (const word of wordsToTry) {
       const probe = new Probe({ ...clue, words: [word, ...words.filter((it) => it !== word)] });
       let passed = 0;
       for (let number = 0; number < this.#slabs.length; number += step) {
