@@ -43,9 +43,9 @@ const SCOPE_FIELDS = ['environment', 'ref', 'refname', 'branch', 'head_branch', 
 
 /** Objects whose name says where something happened. */
 const PLACE = /^(?:repo|repository|project|app|application|service|pipeline|deployment|monitor|check)$/;
-/** Matches a URL that is for programs, or may have a secret in it. */
+/** Matches a URL that is for programs, or may have a secret in it, such as `/api/jobs` or `?token=…`. */
 const UNFIT_URL = /[?@]|\bapis?\b|_apis|hook/i;
-/** An alert's headline has its labels and annotations already. Settings are no news, and may be secret. */
+/** Skipped objects. An alert's headline has its labels and annotations already. Settings may be secret. */
 const UNREAD =
   /^(?:(?:common|group)?labels|annotations|env|environment_variables|variables|parameters|headers|settings|config)$/i;
 const MAX_SHORT_LIST = 3;
@@ -57,6 +57,7 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
   const routineCounts = new Map<string, number>();
 
   // The search is breadth-first, so that details cannot use up the budget before the main objects are read.
+  // The body itself gets no headline, so the levels begin at 0 with its fields.
   const root = { item: body, path: [], level: -1, isDetail: false, isInLongList: false };
   const queue = childrenOf(root, names);
   for (const nested of queue) {
@@ -106,44 +107,50 @@ function headlineOf({ item, path }: Nested, fields: readonly string[]): Headline
   const ownName = path.at(-1) ?? '';
   const outcomes = outcomesIn(item, fields, ownName);
 
-  const ownTitle = titleOf(item) || (ownName === 'message' ? firstText(item, ['text']) : '');
-  const page = firstText(item, PAGE_FIELDS);
-  const url = firstText(item, URL_FIELDS);
-  const isFit = /^https?:/.test(url) && (ownTitle !== '' || !UNFIT_URL.test(url));
-  const link = page || (isFit ? url : '');
-  if (ownTitle !== '') {
-    // A card, such as Discord's, states its outcome with its color and its description.
-    const { color } = item;
-    const circle = colorMark(typeof color === 'number' ? color.toString(16).padStart(6, '0') : asText(color));
-    const description = color === undefined ? '' : firstText(item, ['description']);
-    return {
-      name,
-      outcomes: circle === '' ? outcomes : [...outcomes, circle],
-      title: joined([ownTitle, description]),
-      details: `${alertLabels(item)} ${link}`.trim(),
-    };
-  }
+  const title = titleOf(item) || (ownName === 'message' ? firstText(item, ['text']) : '');
+  if (title !== '') return { name, ...describeTitled(item, title, outcomes) };
 
   // Of people, only the one who caused the event is named, and only by their handle.
   const handle = firstText(item, ['login', 'username', 'nickname']);
   if (handle !== '' || 'email' in item || 'emailAddress' in item) {
     const isCause = /^(?:sender|actor|user)$/.test(ownName) && path.length <= 2 && !handle.includes('@');
-    return {
-      name,
-      outcomes: outcomes.filter((it) => !isUsual(it)),
-      title: isCause ? handle : '',
-      details: '',
-    };
+    const news = outcomes.filter((it) => !isUsual(it));
+    return { name, outcomes: news, title: isCause ? handle : '', details: '' };
   }
+
+  // Other objects, such as builds and comments, get a made-up title like `deploy · production`.
+  const page = firstText(item, PAGE_FIELDS);
+  const url = urlOf(item);
+  const link = page || (UNFIT_URL.test(url) ? '' : url);
 
   // Many objects have a `name`, so it serves as a title only for one that has a page, an outcome or a place.
   const isNamed = page !== '' || outcomes.length > 0 || PLACE.test(ownName);
   const nameFields = [...NAME_FIELDS, ...fields.filter((field) => SUBJECT_FIELD.test(field))];
-  const subject =
-    (isNamed ? firstText(item, nameFields) : '') || (link === '' ? '' : firstText(item, COMMENT_FIELDS));
+  let subject = isNamed ? firstText(item, nameFields) : '';
+  if (subject === '' && link !== '') subject = firstText(item, COMMENT_FIELDS);
+
   const scope = outcomes.length > 0 ? SCOPE_FIELDS.map((field) => firstText(item, [field])) : [];
-  const title = joined([subject, ...scope].filter((part) => !outcomes.includes(part)));
-  return { name, outcomes, title, details: link };
+  const parts = [subject, ...scope].filter((part) => !outcomes.includes(part));
+  return { name, outcomes, title: joined(parts), details: link };
+}
+
+/** Describes an object with a title, such as an issue, an alert or a card. */
+function describeTitled(item: Fields, title: string, outcomes: readonly string[]): Omit<Headline, 'name'> {
+  // A card, such as Discord's, states its outcome with its color and its description.
+  const { color } = item;
+  const circle = colorMark(typeof color === 'number' ? color.toString(16).padStart(6, '0') : asText(color));
+  const description = color === undefined ? '' : firstText(item, ['description']);
+
+  return {
+    outcomes: circle === '' ? outcomes : [...outcomes, circle],
+    title: joined([title, description]),
+    details: `${alertLabels(item)} ${firstText(item, PAGE_FIELDS) || urlOf(item)}`.trim(),
+  };
+}
+
+function urlOf(item: Fields): string {
+  const url = firstText(item, URL_FIELDS);
+  return /^https?:/.test(url) ? url : '';
 }
 
 const joined = (parts: readonly string[]): string => [...new Set(parts)].filter(Boolean).join(' · ');

@@ -16,7 +16,7 @@ const OUTCOME_NAME = new RegExp(
     resolution impact transition errors? failures? exit`)}(?:_${anyOf('code text message name value reason indicator')})?$` +
     '|^(?:level|event_type|(?:return|response)_code)$',
 );
-/** A flag whose `false` is news too. As a number, it counts things, as in `passed=12`. */
+/** Matches `is_ok` and `tests_passed`, but not the setting `on_success`. Their `false` is news too. */
 const VERDICT_NAME = new RegExp(
   `(?:^|(?<!^on)_)${anyOf('success successful succeeded passed healthy approved')}$` +
     `|^(?:is_)?${anyOf('ok up online available reachable valid paid merged resolved')}$`,
@@ -30,6 +30,7 @@ const OUTCOME_WORDS = anyOf(`success(?:ful)? succeeded pass(?:ed|ing)? ok fail(?
 const OUTCOME_WORD = new RegExp(`^${OUTCOME_WORDS}$`, 'i');
 /** Matches the name of an event with such a word, as in `review_approved` or `deployment.error`. */
 const OUTCOME_EVENT = new RegExp(`(?:^|_)${OUTCOME_WORDS}(?:_|$)`);
+/** Fields that hold the name of an event, such as `object_kind`. */
 const EVENT_NAME = /(?:^|_)(?:type|kind|event|event_name)$/;
 /** Fields in which a user may have written such a word. */
 const FREE_TEXT = /(?:^|_)(?:title|name|login|message|body|note|content|text|description|ref|branch|label)$/;
@@ -46,7 +47,7 @@ const snakeCase = (name: string): string =>
     .replaceAll(/(?<=[a-z])(?=[A-Z])|[\s.:-]/g, '_')
     .toLowerCase();
 
-/** Returns what a field says about the outcome, or an empty string. */
+/** Returns what a field says about the outcome, such as `not merged` or `exit_code=1`; empty if nothing. */
 export function outcomeOf(name: string, value: unknown): string {
   const words = snakeCase(name);
   const isOutcome = OUTCOME_NAME.test(words) || words === 'failed';
@@ -60,10 +61,13 @@ export function outcomeOf(name: string, value: unknown): string {
   if (text === '') return '';
   if (PLAIN_NAME.test(words) && typeof value === 'string') return text;
 
-  const holdsOutcome = EVENT_NAME.test(words)
-    ? OUTCOME_EVENT.test(snakeCase(text))
-    : OUTCOME_WORD.test(text) && !FREE_TEXT.test(words);
-  return isOutcome || isVerdict || holdsOutcome ? `${name}=${text}` : '';
+  return isOutcome || isVerdict || hasOutcomeWord(words, text) ? `${name}=${text}` : '';
+}
+
+/** Whether a value is an outcome although its field's name does not say so, as in `smoke_test=failed`. */
+function hasOutcomeWord(name: string, text: string): boolean {
+  if (EVENT_NAME.test(name)) return OUTCOME_EVENT.test(snakeCase(text));
+  return OUTCOME_WORD.test(text) && !FREE_TEXT.test(name);
 }
 
 /**
@@ -71,13 +75,14 @@ export function outcomeOf(name: string, value: unknown): string {
  * @param parentName the name of the field that holds the object.
  */
 export function outcomesIn(item: Fields, names: readonly string[], parentName: string): readonly string[] {
-  // The `state` of a postal address is none.
+  // The `state` of a postal address is no outcome.
   if (names.some((name) => /(?:^|_)(?:city|zip|postal_code)$/i.test(name))) return [];
 
   // Cards have their facts in pairs, such as `{"name": "Status", "value": "failed"}`.
   const isFact = PLAIN_NAME.test(snakeCase(asText(item['name'] ?? item['title'])));
 
-  // Jira's `status` is its `name`. Bitbucket's `commit_status` has a `state`, and its `name` is the build's.
+  // In Jira's `"status": {"name": "Done"}`, the name is the outcome. In Bitbucket's `commit_status`, the name
+  // is that of the build. The difference is that this object has a `state` of its own.
   const hasOwnState = names.some((name) => PLAIN_NAME.test(name) && typeof item[name] === 'string');
   const isStatus = !hasOwnState && OUTCOME_NAME.test(snakeCase(parentName));
 

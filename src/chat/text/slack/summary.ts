@@ -24,8 +24,8 @@ import type { TextReader } from './texts.ts';
 const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
 /** Fields of Slack and Mattermost that are read elsewhere, or that are only for programs. */
 const CHAT_FIELDS = new Set([...MESSAGE_FIELDS, 'props', 'priority', 'metadata']);
-/** Slack's settings in which other services have their outcome, as in `"type": "charge.failed"`. */
-const OUTCOME_SETTINGS = ['type', 'color'];
+/** Mere settings in Slack's format. Other services have their outcome there: `"type": "charge.failed"`. */
+const TYPE_AND_COLOR = ['type', 'color'];
 /** Alertmanager's fields that only programs need, or that repeat its alerts. */
 const ALERT_GROUP_FIELDS = new Set(['version', 'groupKey', 'commonAnnotations']);
 
@@ -40,15 +40,16 @@ export function* summaryLines(body: Fields, texts: TextReader): Lines {
   // A script's `{"message": "…"}` is its own text, under another name.
   const [firstName = ''] = names;
   const isOwnText = names.length === 1 && asText(body[firstName]) !== '';
-  const settings = OUTCOME_SETTINGS.filter((name) => asText(body[name]) !== '');
-  const fields = [...settings, ...(isOwnText ? [] : names)]
+
+  const typeAndColor = TYPE_AND_COLOR.filter((name) => asText(body[name]) !== '');
+  const fields = [...typeAndColor, ...(isOwnText ? [] : names)]
     .map((name) => fieldOf(name, body[name]))
     .filter(({ text }) => text !== '')
     .sort((a, b) => Number(b.isOutcome) - Number(a.isOutcome));
 
+  // A type or a color alone is not worth a message.
   const headlines = headlineTexts(body, names, texts.budget);
-  const hasOnlySettings = fields.length === settings.length && headlines.length === 0 && !isOwnText;
-  if (hasOnlySettings) return;
+  if (fields.length === typeAndColor.length && headlines.length === 0 && !isOwnText) return;
 
   const isLong = (text: string): boolean => text.length > MAX_TITLE_LENGTH || text.includes('\n');
   for (const { name, text } of fields) if (!isLong(text)) yield* texts.label(inertLine(`${name}: ${text}`));
@@ -89,8 +90,10 @@ export function isRelayed(message: Fields): boolean {
   return hasRecipient && /@|^\+?\d{6,15}$/.test(from) && !Array.isArray(message['blocks']);
 }
 
+/** The names of the top-level fields to summarize. */
 function postedNames(body: Fields, budget: Budget): readonly string[] {
-  // A field of a Slack message has been read already, unless it belongs to a relayed message or a form.
+  // Slack's fields were read before this summary, and gave no text. If one has a text all the same, it was
+  // skipped, as in a relayed message or a form.
   const isUnread = (name: string): boolean =>
     !MESSAGE_FIELDS.has(name) || inertText(asText(body[name])).trim() !== '';
   const names = budget.keys(body).filter((name) => isUnread(name) && mayPost(name));
