@@ -18,13 +18,17 @@ export const refuseGuest = (state: ChatState, account: Readonly<Account>): Decis
   isGuest(state, account.index) ? refuse('is-guest', account.name) : null;
 
 /**
- * Whether this user may invite a new guest to the room now. The inviter 0 is an operator of the cluster. An
- * administrator must be a room operator, or they could let themselves into any room under a new name.
+ * Whether this user may invite a new guest to the room now. Being an administrator is not enough, or they
+ * could let themselves into any room under a new name.
+ * @param inviter 0 for an operator of the cluster, who has no account.
  */
-export const mayInviteGuest = (room: Readonly<Room>, inviter: AccountIndex | 0): boolean =>
-  room.members > 0 && room.groupAccounts === null && (inviter === 0 || isOperatorOf(room, inviter));
+export function mayInviteGuest(room: Readonly<Room>, inviter: AccountIndex | 0): boolean {
+  const isGroupConversation = room.groupAccounts !== null;
+  if (room.members <= 0 || isGroupConversation) return false;
+  return inviter === 0 || isOperatorOf(room, inviter);
+}
 
-/** A guest of a welcome room would meet every new member, and read what they take for an internal room. */
+/** Every new member joins a "welcome room", and takes it for an internal one. So it admits no guests. */
 export const refuseIfWelcomeRoom = (state: ChatState, room: Readonly<Room>): Decision<never> | null =>
   state.rules >= VERSION_WITH.guestFreeWelcome && isWelcomeRoom(state, room)
     ? refuse('welcome-room', room.name)
@@ -39,8 +43,8 @@ export function refuseAsWelcomeRoom(state: ChatState, room: Readonly<Room>): Dec
 }
 
 /**
- * The refusal if the sender may not write to the recipient directly; null if they may. A separation comes
- * first, so that it hides a later block.
+ * The refusal if the sender may not write to the recipient directly; null if they may. Two guests without a
+ * common room are "separated". That is checked first, so that the refusal does not reveal a later block.
  */
 export function refuseDirect(
   state: ChatState,
@@ -69,7 +73,7 @@ export type Exposure = `${Room['shows']}${'' | '-with-guests'}`;
 export const exposureOf = (shows: Room['shows'], guests = 0): Exposure =>
   guests > 0 ? `${shows}-with-guests` : shows;
 
-/** The end of a sentence about such a guest. Each reply to an admission has one. */
+/** Ends the reply to an admission, as in `you invited the guest eve to #acme; they …`. */
 export const EXPOSURES: Readonly<Record<Exposure, string>> = {
   all: 'can read its earlier messages',
   'all-with-guests': 'can read its earlier messages, and will meet its other guests',
@@ -77,7 +81,7 @@ export const EXPOSURES: Readonly<Record<Exposure, string>> = {
   'joining-with-guests': 'cannot read its earlier messages, but will meet its other guests',
 };
 
-/** The outcome of a command that admits a guest to the room. */
+/** The outcome of a command that admits a guest to the room, such as `invited-guest-all-with-guests`. */
 export const guestOutcome = <const Action extends string>(
   state: ChatState,
   action: Action,

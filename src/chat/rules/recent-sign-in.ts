@@ -1,8 +1,6 @@
 /*
  * Somebody at an unattended browser must not open another way into its account, or delete it. So creating an
  * app password, changing the email address, linking single sign-on and deleting need a recent sign-in.
- *
- * Before version 13 only the first two did, and only with a second factor or `loginDays`.
  */
 
 import { MINUTE_MS } from '../../base/units.ts';
@@ -34,13 +32,15 @@ export function refuseWithoutRecentSignIn(
 ): Decision<never> | null {
   const { refusal, sinceVersion } = GUARDS[change];
   const { login: account, connection } = source;
-  if (state.rules < sinceVersion || account === null || !isGuarded(state, account)) return null;
+  if (state.rules < sinceVersion || account === null || !needsRecentSignIn(state, account)) return null;
 
   const isRecent = (atMs: number): boolean => nowMs - atMs <= RECENT_MINUTES * MINUTE_MS;
+
+  // An inherited sign-in, such as one by a login code, was passed on without asking for a password.
   const signIn = signInOf(source);
   if (signIn !== null && !signIn.isInherited && isRecent(signIn.atMs)) return null;
 
-  // `verify` proves only the password, so it counts only where that alone would sign in.
+  // The user may also have repeated their password with `verify`. That counts if it alone would sign them in.
   const verified = connection?.verified;
   if (verified?.account === account && isRecent(verified.atMs) && isPasswordEnough(state, account))
     return null;
@@ -48,15 +48,17 @@ export function refuseWithoutRecentSignIn(
   return refuse(refusal, '', RECENT_MINUTES);
 }
 
-function isGuarded(state: ChatState, account: AccountIndex): boolean {
+function needsRecentSignIn(state: ChatState, account: AccountIndex): boolean {
+  // Older rules asked only if logins expire, or if the account has a second factor.
   if (state.rules < VERSION_WITH.recentSignIns)
     return loginDaysOf(state) !== 0 || state.secondFactors.has(account);
 
-  // An account that needs no password has nothing to prove. Those of single sign-on and of bots are guarded,
-  // because they have a hash that no password matches.
+  // An account that needs no password has nothing to prove. Accounts of single sign-on and bots are not
+  // exempt, because they have a hash, although no password matches it.
   return state.accounts.get(account)?.passwordHash !== null;
 }
 
+/** Whether the account can sign in without single sign-on, and without a second factor. */
 const isPasswordEnough = (state: ChatState, account: AccountIndex): boolean =>
   !isSsoRequiredOfAll(state) &&
   refuseIfSsoRequired(state, state.people.personOf(account)) === null &&

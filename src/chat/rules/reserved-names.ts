@@ -1,4 +1,4 @@
-/* The checks and changes of the commands that take or give up a name (`state/reserved-names.ts`). */
+/* The checks of commands that take a name. A deleted one stays reserved (`state/reserved-names.ts`). */
 
 import type { AccountIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -7,7 +7,7 @@ import { RESERVED_DAYS, isReservedForAccount, isReservedForRoom } from '../state
 import { VERSION_WITH } from '../version-table.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
 
-/** This many names of accounts can be reserved, even where the limit of accounts is lower. */
+/** Sign-ups stop once `limits.accounts` names are reserved, but never before this many are. */
 const MIN_RESERVED_ACCOUNTS = 10_000;
 
 /** The refusal if a user may not give this name to an account, a bot or a user group; otherwise null. */
@@ -39,7 +39,8 @@ export function reserveRoomNames(
   names: readonly string[],
   holder: AccountIndex,
 ): readonly Change[] {
-  // A deleted account may leave its last rooms in later commands. It then counts as having had a password.
+  // Without a password, anybody could have taken over the holder and the room, so its name needs no
+  // protection. A deleted holder, who may still be leaving rooms, counts as having had a password.
   if (rules < VERSION_WITH.reservedNames || accounts.get(holder)?.passwordHash === null) return [];
 
   return names.filter((name) => name !== '').map((name) => ({ kind: 'reserveRoomName', name, holder }));

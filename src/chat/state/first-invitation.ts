@@ -2,8 +2,8 @@
  * The invitation whose link `conclave init` prints. `node/default-changes.ts` creates it, and the leader
  * makes its user an administrator (`transport/first-administrator.ts`).
  *
- * The audit log tells who that is, and whether it has happened. It forgets its oldest actions first, so it
- * never remembers the invitation for longer than the grant.
+ * Only the audit log records who used it, and whether they got the role. That log drops its oldest actions
+ * first. So while it has the invitation's entry, it has the later grant too, and no grant is repeated.
  */
 
 import type { ChatState } from './chat-state.ts';
@@ -22,8 +22,8 @@ const NOTE_WITHOUT_ROLE = 'printed by conclave init';
 export const FIRST_START = 'first start';
 
 /**
- * Single sign-on takes no invitation, so a node revokes it instead. It does that in the name of the account,
- * with this suffix, which no real name can contain.
+ * Single sign-on needs no invitation, so a node uses this one up by revoking it. The audit entry then has the
+ * account's name with this suffix, as in `by: 'ann, sign-on'`. No real name can contain the suffix.
  */
 export const SIGN_ON_SUFFIX = ', sign-on';
 
@@ -40,12 +40,14 @@ export const signedOnName = ({ what, by }: AuditEntry): string | null =>
 
 /** The number of the invitation that makes an administrator; undefined if the chat remembers none. */
 export function administratorInvitation({ people }: ChatState): number | undefined {
+  // The subject of an entry about an invitation is its number.
   for (const entry of people.auditLog.values()) {
     const isCreation = entry.by === FIRST_START && entry.note === FIRST_INVITATION.note;
     if (isCreation || signedOnName(entry) !== null) return Number(entry.subject);
   }
 
-  // A thousand actions can pass before the link is used. A used invitation is dropped within minutes.
+  // The log may have dropped the entry while the link was unused. A chat's first invitation has the number 1.
+  // It is deleted within minutes of its use, so this cannot grant the role again later.
   return people.invitations.get(1)?.note === FIRST_INVITATION.note ? 1 : undefined;
 }
 

@@ -9,7 +9,7 @@
  */
 
 import { countEntries } from '../../base/work.ts';
-import type { AccountIndex } from '../ids.ts';
+import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { memberOf, type Member, type Room } from './conversation.ts';
 import { findAccount } from './people.ts';
@@ -22,8 +22,8 @@ export const isGuest = ({ people }: ChatState, account: AccountIndex): boolean =
   people.guests.size > 0 && people.guests.count(account) > 0;
 
 /**
- * Whether the account sees only what a guest does. A deleted account counts too, because it may have been a
- * guest's, and a paused view can outlast it. The index 0 is no deleted account, but a user without rooms.
+ * Whether the account sees only what a guest does. A deleted account counts too, because a guest's query may
+ * still be running when the guest is deleted. The index 0 was never an account, and sees the public rooms.
  */
 export const isConfined = (state: ChatState, account: AccountIndex): boolean =>
   state.rules >= VERSION_WITH.guests &&
@@ -48,12 +48,7 @@ export function areSeparated(state: ChatState, account: AccountIndex, other: Acc
   if (state.rules < VERSION_WITH.separatedGuests || account === other) return false;
   if (!isGuest(state, account) || !isGuest(state, other)) return false;
 
-  const { conversations } = state;
-  const [ours, theirs] = [conversations.joinedRooms(account), conversations.joinedRooms(other)];
-  return !(ours.length < theirs.length ? ours : theirs).some((index) => {
-    const room = conversations.table.get(index);
-    return room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null;
-  });
+  return !meetIn(state, account, other, (it) => state.conversations.joinedRooms(it));
 }
 
 /**
@@ -69,10 +64,13 @@ export function readsOnlySinceJoin(
   if (room.groupAccounts === null || state.rules < VERSION_WITH.separatedGuests) return false;
   if (!isGuest(state, account)) return false;
 
-  // An import adds its members without a line, so all lines up to their join are imported ones, which precede
-  // `shownFrom`. A later import moves `shownFrom`, and first sets `readsFrom` for the guests who returned.
+  // The exception is a guest whom an import added, and who has never left. Such a join has no line, so the
+  // last line up to it is an imported one. All of those are below `room.shownFrom`.
   const [lastLine] = state.conversations.lines.of(room.index).before(since + 1, 1);
-  return readsFrom === since || (lastLine !== undefined && lastLine >= room.shownFrom);
+  if (lastLine !== undefined && lastLine >= room.shownFrom) return true;
+
+  // Another import raises `shownFrom` above real joins too. So it first marks those guests in this way.
+  return readsFrom === since;
 }
 
 /** The account with this name or ID. For a guest, it is undefined unless `knows` holds. */
@@ -102,19 +100,22 @@ export function findPartner(
   return found !== undefined && isPartner(state, viewer, found.index) ? found : undefined;
 }
 
-/**
- * Whether two accounts share a room or a group conversation. It scans the conversations of the account that
- * has fewer, and no member lists.
- */
-export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
-  const ours = state.conversations.of(account);
-  const theirs = state.conversations.of(other);
-  for (const index of ours.length < theirs.length ? ours : theirs) {
+/** Whether two accounts share a room or a group conversation. */
+export const shareRoom = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
+  meetIn(state, account, other, (it) => state.conversations.of(it));
+
+/** Whether both are members of one of the conversations that `listOf` gives. It scans the shorter list. */
+function meetIn(
+  state: ChatState,
+  account: AccountIndex,
+  other: AccountIndex,
+  listOf: (account: AccountIndex) => readonly ConversationIndex[],
+): boolean {
+  const [ours, theirs] = [listOf(account), listOf(other)];
+  return (ours.length < theirs.length ? ours : theirs).some((index) => {
     const room = state.conversations.table.get(index);
-    if (room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null)
-      return true;
-  }
-  return false;
+    return room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null;
+  });
 }
 
 /**

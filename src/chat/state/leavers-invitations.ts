@@ -12,13 +12,16 @@ import { isKnownTo } from './invited-addresses.ts';
 import { accountWithId, type AuditEntry, type Invitation, type Person } from './people.ts';
 import { deleteInvitation } from './store-invitations.ts';
 
-/** Revokes the invitations whose code the user has. With `room`, only those that create its guests. */
+/** The `usedInvitation` of a user who signed up without one, or before version 9 recorded it. */
+const NOT_RECORDED = 0;
+
+/** Revokes the invitations that the user has used or was sent. With `room`, only those for its guests. */
 export function revokeKnownInvitations(state: ChatState, user: AccountIndex, room?: ConversationIndex): void {
   if (state.rules < VERSION_WITH.leaversInvitations) return;
 
   // Most accounts that are deleted in numbers, such as IRC's temporary ones, need no search.
   const person = state.people.personOf(user);
-  if (person.usedInvitation === 0 && person.mail === '') return;
+  if (person.usedInvitation === NOT_RECORDED && person.mail === '') return;
 
   const { invitations } = state.people;
   const candidates = [...invitations.values()].filter((it) => room === undefined || it.guestRoom === room);
@@ -29,28 +32,25 @@ export function revokeKnownInvitations(state: ChatState, user: AccountIndex, roo
 export function invitationsUsedByLeavers(state: ChatState): readonly number[] {
   const { invitations, auditLog } = state.people;
 
-  // Only the audit log remembers a deleted account.
+  // Only the audit log remembers a deleted account. The subject of a sign-up is its invitation's number.
   const numbers = new Set<number>();
   for (const entry of auditLog.values()) {
     const invitation = entry.isSignUp === true ? invitations.get(Number(entry.subject)) : undefined;
-    if (
-      invitation !== undefined &&
-      invitation.uses > 0 &&
-      hasLeft(state, personOfSignUp(state, entry), invitation)
-    )
-      numbers.add(invitation.number);
+    if (invitation === undefined || invitation.uses <= 0) continue;
+    if (hasLeft(state, personOfSignUp(state, entry), invitation)) numbers.add(invitation.number);
   }
   return [...numbers].sort((a, b) => a - b);
 }
 
-/** At the switch to version 13, revokes the invitations of earlier leavers, and prepares for later ones. */
+/** When a chat reaches version 13, fills in `usedInvitation`, and revokes the invitations of past leavers. */
 export function migrateUsedInvitations(state: ChatState): void {
   const { auditLog, invitations, persons } = state.people;
 
   // Version 8 recorded a sign-up only in the audit log. Of several under one name, the last is the account's.
   for (const entry of auditLog.ascending().toReversed()) {
     const person = entry.isSignUp === true ? personOfSignUp(state, entry) : undefined;
-    if (person?.usedInvitation === 0) persons.set({ ...person, usedInvitation: Number(entry.subject) });
+    if (person?.usedInvitation === NOT_RECORDED)
+      persons.set({ ...person, usedInvitation: Number(entry.subject) });
   }
 
   // The audit log has only the latest sign-ups, so the accounts are searched too.
@@ -74,8 +74,11 @@ export function personOfSignUp(state: ChatState, { by, atMs }: AuditEntry): Pers
 /** Whether the user is deleted, or has otherwise lost the access that the invitation gives. */
 function hasLeft(state: ChatState, person: Person | undefined, invitation: Invitation): boolean {
   if (person === undefined || person.ban !== null) return true;
+
+  // An invitation for members would make a guest a member again.
   if (invitation.guestRoom === undefined) return person.isGuest;
 
+  // One for guests would bring them back into a room from which they were removed ("barred") or banned.
   const room = state.conversations.table.get(invitation.guestRoom);
   const status = room?.kind === 'room' ? membershipIn(state, room, person.account)?.kind : undefined;
   return status === 'barred' || status === 'banned';

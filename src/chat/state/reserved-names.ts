@@ -3,7 +3,7 @@
  * message for such a name, which would reach the name's next owner. So only an operator can reuse it at once.
  *
  * A name is reserved only if a password protected it. Otherwise anybody could have taken over the account, or
- * the room through its last member. That also spares the temporary accounts of IRC, and their channels.
+ * the room through its last member. So IRC's temporary accounts and their channels reserve nothing.
  *
  * Reservations last by cluster time, so no wall clock can end one. None is ever dropped to make space.
  */
@@ -63,8 +63,8 @@ export class ReservedNames {
   }
 
   /**
-   * Whether this user may hold one more name of a room. As in `rules/limits.ts`, the quota falls with the
-   * square of what is left. So a user who floods the table leaves only their own further names unreserved.
+   * Whether this user may reserve one more name of a room. Each user's quota is 5,000 in an empty table,
+   * and 1,250 in a half-full one. So a user who floods the table stops early, and leaves space for others.
    */
   hasSpaceForRoomOf(holder: AccountIndex): boolean {
     const left = MAX_RESERVED_ROOMS - this.count('room');
@@ -90,7 +90,7 @@ function reserve(state: ChatState, name: string, holder: AccountIndex): void {
   state.reservedNames.set({ key: nameKey(name), holder, untilMs });
 }
 
-/** Reserves the name of an account that is being deleted. Nobody can write to a webhook's bot. */
+/** Reserves the name of an account that is being deleted. A webhook's bot gets no messages, so is skipped. */
 export function reserveAccountName(state: ChatState, { index, name, passwordHash }: Readonly<Account>): void {
   if (state.rules < VERSION_WITH.reservedNames || passwordHash === null || state.hooks.has(index)) return;
   reserve(state, name, index);
@@ -105,7 +105,10 @@ export function reserveRoomName(
   if (isRenewal || state.reservedNames.hasSpaceForRoomOf(holder)) reserve(state, name, holder);
 }
 
-/** Whether an account with this name would get messages that were meant for a deleted one, or for its ID. */
+/**
+ * Whether an account with this name would get messages that were meant for a deleted one. The ID `ann123`
+ * addresses the account `ann` too, so reserving either of those names blocks both.
+ */
 export const isReservedForAccount = ({ reservedNames, atMs }: ChatState, name: string): boolean =>
   [name, nameOfId(name), idOfName(name)].some((it) => reservedNames.find(it, atMs) !== undefined);
 

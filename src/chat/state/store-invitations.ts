@@ -1,4 +1,4 @@
-/* Stores and deletes invitations to sign up. Devices learn of those for guests, which their rooms count. */
+/* Stores and deletes invitations to sign up. Rooms show a count of those for guests, so devices are told. */
 
 import type { ChatState } from './chat-state.ts';
 import type { Invitation } from './people.ts';

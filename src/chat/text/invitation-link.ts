@@ -18,7 +18,7 @@ type KnownFields = Pick<InvitationLink, 'code'> & {
   readonly [Name in 'mail' | 'by' | 'guestRoom']?: string | undefined;
 };
 
-/** The name of an account, or that of a room without its `#`. It leaves no space for a sentence. */
+/** The name of an account, or that of a room without its `#`. A forged link cannot show a sentence. */
 const NAME = /^[\w.-]{1,32}$/;
 
 /** @param site the URL of the chat page, without a slash at its end. */
@@ -48,8 +48,9 @@ export function readInvitationLink(hash: string): InvitationLink | null {
 }
 
 /**
- * The code that ties a single sign-on to a browser tab, with the code of the invitation that the tab has
- * opened. Only its hash enters a URL, and a node that knows no such suffix takes it as part of the code.
+ * A browser tab begins a single sign-on with a random code, and gives that to a node afterward. If the tab
+ * has opened an invitation, the code is `RANDOM.INVITATION`, so that the node can use the invitation up. Only
+ * the code's hash enters a URL. An older node takes the whole text as the random code.
  */
 export const signOnCodeWith = (random: string, link: InvitationLink | null): string =>
   link === null ? random : `${random}.${link.code}`;

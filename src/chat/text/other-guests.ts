@@ -39,26 +39,24 @@ export function otherGuestsOf(room: GuestFields, admitted: readonly string[]): O
 
 /** A phrase such as `eve, gus (invited) and up to 2 guests who sign up by link`. Empty if there are none. */
 export function describeOtherGuests({ present, invited, unnamed, signUps }: OtherGuests): string {
-  const bySignUp = signUps === 1 ? '1 guest who signs' : `${signUps} guests who sign`;
-  return joinWithAnd([
-    ...present,
-    ...invited.map((name) => `${name} (invited)`),
-    ...(unnamed > 0 ? [`${unnamed} ${present.length + invited.length > 0 ? 'more' : 'invited'}`] : []),
-    ...(signUps > 0 ? [`up to ${bySignUp} up by link`] : []),
-  ]);
+  const phrases = [...present, ...invited.map((name) => `${name} (invited)`)];
+  if (unnamed > 0) phrases.push(phrases.length > 0 ? `${unnamed} more` : `${unnamed} invited`);
+  if (signUps === 1) phrases.push('up to 1 guest who signs up by link');
+  if (signUps > 1) phrases.push(`up to ${signUps} guests who sign up by link`);
+  return joinWithAnd(phrases);
 }
 
-/** The names of the guests who are members. Empty unless the user has got all of them. */
+/** The names of the guests who are members. Empty if `guestNames` lacks any of them. */
 export const allGuestNames = ({ guests = 0, guestNames = [] }: GuestFields): string =>
   guestNames.length < guests ? '' : joinWithAnd(guestNames.slice(0, guests));
 
-/** Names the guests who are expected, or counts them if the user gets no names. Empty if there are none. */
+/** Describes only the guests who are yet to come, by invitation or by link. Empty if there are none. */
 export function describeExpectedGuests(room: GuestFields, maxNames = MAX_GUEST_NAMES): string {
   const { invitedGuests = 0, guestSignUps: signUps = 0 } = room;
   const invited = otherGuestsOf(room, []).invited.slice(0, maxNames);
   return describeOtherGuests({ present: [], invited, unnamed: invitedGuests - invited.length, signUps });
 }
 
-/** For the reply that creates a link, whose own guest is among the room's sign-ups by then. */
+/** Whom the guest of a new link will meet. `guestSignUps` already counts that guest, so one is subtracted. */
 export const describeOthersOfLink = (room: GuestFields): string =>
   describeOtherGuests({ ...otherGuestsOf(room, []), signUps: Math.max(0, (room.guestSignUps ?? 0) - 1) });

@@ -1,11 +1,12 @@
 /*
- * Decodes the audit entries for backups, limits and the certificate. The state machine defines no such
- * entries, and its released behavior cannot change. So each is stored as an invitation with no uses, and the
- * operator's name gets a suffix such as `, limits`, which no real name can contain. Earlier releases show the
- * entry as an invitation. The rules recognize `, backup` too (`auditClassOf`), so it must never change.
+ * Decodes audit entries for display. The kinds of entries are fixed by released rules, so newer actions are
+ * stored as an older kind. A flag tells them apart, or a suffix after the operator's name, which no real name
+ * can contain. For example, a backup or a change of limits is stored as an invitation with no uses:
  *
  *     stored:  by "ann, limits"   what "invite"   note "no invitation: CHANGES"
  *     shown:   by "ann"           what "limits"   note "CHANGES"
+ *
+ * The rules recognize the suffix `, backup` too (`auditClassOf`), so it must never change.
  */
 
 import { signedOnName } from '../state/first-invitation.ts';
@@ -17,7 +18,7 @@ export const NOTE_PREFIX = 'no invitation: ';
 /** The audit log's name for a node that switches a chat to the safe defaults (`node/safe-defaults.ts`). */
 export const SAFE_DEFAULTS = 'safe defaults';
 
-/** Whether nodes wrote the entry only to agree on who switches. It records no change, and is not shown. */
+/** Whether the entry only settles which node applies the safe defaults. Such an entry is not shown. */
 export const isBookkeeping = ({ by, what }: AuditEntry): boolean =>
   by === SAFE_DEFAULTS && what === 'settings';
 
@@ -47,7 +48,7 @@ export function shownAuditEntry(
   if (newUser !== null) return { ...entry, by: newUser, what: 'sign-up' };
 
   if (entry.what === 'settings' && entry.by.endsWith(LINKS_SUFFIX)) {
-    // The note is like `to ann, ben= emailedLinks=…`.
+    // The note lists settings as `name=value`. The first name has the recipients: `to ann, ben= …`.
     const subject = entry.note.slice('to '.length, entry.note.indexOf('='));
     return {
       ...entry,

@@ -7,7 +7,7 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
-import { FLAG, isText } from '../state/messages/message-codec.ts';
+import { FLAG, isCrossed, isText } from '../state/messages/message-codec.ts';
 import type { Reply } from '../state/reply-index.ts';
 import type { Refusal } from '../state/result.ts';
 import { formerAuthor } from '../text/former-author.ts';
@@ -32,11 +32,11 @@ export interface ThreadSummary {
   readonly count: number;
   readonly lastReply: MessageId;
   readonly lastMs: number;
-  /** The authors of the latest replies, the most recent last. One without an account has a `~`. */
+  /** The authors of the latest replies, the most recent last. A `~` marks one without an account. */
   readonly repliers: readonly string[];
   /**
-   * The last reply, if it is another user's comment. The account's crossed replies are skipped, because it
-   * wrote them without having seen that comment.
+   * The last reply, if it is another user's "comment", which is a reply that appears only in its thread.
+   * "Crossed" replies are skipped. The account sent those before it had seen the lines that precede them.
    */
   readonly lastComment: MessageIdOrNone;
 }
@@ -57,8 +57,9 @@ export function* threadSummariesIn(
 
   const { index } = access.conversation;
   const lines = reader.state.conversations.lines.of(index);
-  const ids = lines.after(first - 1, budgets.reactionLines).filter((id) => id <= last);
-  let pageEnd = ids.length < budgets.reactionLines ? last : (ids.at(-1) ?? last);
+  const maxLines = budgets.reactionLines;
+  const ids = lines.after(first - 1, maxLines).filter((id) => id <= last);
+  let pageEnd = ids.length < maxLines ? last : (ids.at(-1) ?? last);
 
   const threads: ThreadSummary[] = [];
   for (const id of ids) {
@@ -111,6 +112,7 @@ function* latestOf(
   replies: readonly Reply[],
 ): Pausing<Omit<ThreadSummary, 'id' | 'count'> | null> {
   let last: Line | undefined;
+  // Undefined until the newest reply that is not crossed has decided it.
   let lastComment: MessageIdOrNone | undefined;
   const names = new Set<string>();
   const namedAccounts = new Set<Reply['author']>();
@@ -128,8 +130,8 @@ function* latestOf(
 
     const { flags = 0, from, isAuthorGone } = line;
     last ??= line;
-    if ((flags & FLAG.crossed) === 0)
-      lastComment ??= (flags & FLAG.thread) !== 0 && author !== reader.account ? id : NO_MESSAGE;
+    const isOthersComment = (flags & FLAG.thread) !== 0 && author !== reader.account;
+    if (!isCrossed({ flags })) lastComment ??= isOthersComment ? id : NO_MESSAGE;
 
     // Imported authors without an account share one index, so each of their replies has to be read.
     names.add(isAuthorGone ? formerAuthor(from, line.conversation) : from);

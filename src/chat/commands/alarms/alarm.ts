@@ -1,7 +1,7 @@
 /*
- * Takes one finding of the leader (`node/alarms`), and raises or ends its alarm when that is due. The command
- * brings the words, so that a release can improve them. Durations are in cluster time, which no wall clock
- * moves.
+ * The leader watches the cluster (`node/alarms`), and submits each "finding", such as "n2 is down", as this
+ * command. It raises or ends the fault's alarm when that is due, and queues a notice for each administrator.
+ * The finding has the notice's text, so that a release can reword it. Durations are in cluster time.
  */
 
 import { MINUTE_MS } from '../../../base/units.ts';
@@ -45,27 +45,32 @@ export const alarm = defineInternalCommand('alarm', {
   decide(state, _node, finding): Decision<never> {
     if (!isNews(state, finding)) return changeNothing(NOTED);
 
-    const now = advanced(state, finding);
-    const recipients = alarmRecipients(state);
+    const updated = updatedAlarm(state, finding);
+    const administrators = alarmRecipients(state);
 
     // Only those who know of the fault learn that it is over.
-    if (now.verdict === 'removed' || now.wellMs >= (now.isRaised ? OVER_AFTER_MS : FORGIVEN_AFTER_MS)) {
-      const told = recipients.filter((it) => now.told.includes(it));
-      return withNotices(state, { kind: 'dropAlarm', alarm: now }, told, finding.text);
+    if (isOver(updated)) {
+      const told = administrators.filter((it) => updated.told.includes(it));
+      return withNotices(state, { kind: 'dropAlarm', alarm: updated }, told, finding.text);
     }
 
-    const isDue = now.verdict === 'faulty' && (now.fault !== 'down' || now.faultyMs >= DOWN_FOR_MS);
-    if (!isDue) return { result: NOTED, changes: [{ kind: 'setAlarm', alarm: now }] };
+    if (!isDue(updated)) return { result: NOTED, changes: [{ kind: 'setAlarm', alarm: updated }] };
 
     // A user who becomes an administrator during the fault is told then.
-    const untold = recipients.filter((it) => !now.told.includes(it));
-    const raised = { ...now, isRaised: true, told: recipients };
+    const untold = administrators.filter((it) => !updated.told.includes(it));
+    const raised = { ...updated, isRaised: true, told: administrators };
     return withNotices(state, { kind: 'setAlarm', alarm: raised }, untold, finding.text);
   },
 });
 
+const isDue = ({ verdict, fault, faultyMs }: Alarm): boolean =>
+  verdict === 'faulty' && (fault !== 'down' || faultyMs >= DOWN_FOR_MS);
+
+const isOver = ({ verdict, isRaised, wellMs }: Alarm): boolean =>
+  verdict === 'removed' || wellMs >= (isRaised ? OVER_AFTER_MS : FORGIVEN_AFTER_MS);
+
 /** The alarm with this verdict, and with the time since the last one added. */
-function advanced(state: ChatState, { fault, node, verdict }: Finding): Alarm {
+function updatedAlarm(state: ChatState, { fault, node, verdict }: Finding): Alarm {
   const seenMs = Math.floor(state.atMs);
   const before = state.alarms.get(alarmKey({ fault, node }));
   if (before === undefined)
@@ -108,6 +113,7 @@ function queueNotice(state: ChatState, account: AccountIndex, words: string): re
     needsEmail: mailServerOf(state) !== null && state.people.personOf(account).mail !== '',
   };
 
+  // Storing a notice that needs nothing deletes it.
   const dropped = displaced.map((it) => ({ ...it, needsMessage: false, needsEmail: false }));
   return [...dropped, added].map((notice) => ({ kind: 'setAlarmNotice', notice }));
 }

@@ -16,6 +16,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 import { ensureBuiltInAccount, sendAsBuiltIn } from '../later/delivery.ts';
 
 const NOTHING = changeNothing({ kind: 'noted' });
+/** A result that counts one affected item. */
 const STEP_TAKEN = operatorResult('', 1);
 
 /**
@@ -53,9 +54,11 @@ function nextMessageStep(state: ChatState, index: AccountIndex): Decision<never>
   return changes.length === 0 ? null : ifItFits(state, { result, changes: [...changes, finish] });
 }
 
-/** An alarm may use the reserve of a chat that refuses its users' messages. */
-const ifItFits = (state: ChatState, step: Decision<never>): Decision<never> | null =>
-  refusesWhenFull(state) && refusalOfChanges(state, step.changes, WIDER_BOUNDS, null) !== null ? null : step;
+/** Null if the chat has no space for the step. Alarms may fill it a little further than users' messages. */
+function ifItFits(state: ChatState, step: Decision<never>): Decision<never> | null {
+  if (!refusesWhenFull(state)) return step;
+  return refusalOfChanges(state, step.changes, WIDER_BOUNDS, null) === null ? step : null;
+}
 
 /** Records that a notice's email was sent, or never will be. */
 export const alarmEmailed = defineInternalCommand('alarm-emailed', {
