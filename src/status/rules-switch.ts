@@ -1,13 +1,14 @@
 /*
- * Decides whether a cluster switches to a newer version of the rules. The leader acts on this decision
- * (`node/switch/rules-switch.ts`), and `conclave status` reports it, so both follow the same facts.
+ * Decides whether a cluster switches to a newer version of the rules, which are the code that applies chat
+ * commands. It does so once every member has run the new release for a week, unless an operator holds it
+ * back. The leader acts on this decision (`node/switch/rules-switch.ts`), and `conclave status` reports it.
  */
 
-/** Why a leader has no verified backup: too little `disk` space or `memory`, or a fault that it logged. */
+/** Why the backup before a switch failed: too little `disk` space or `memory`, or another, logged fault. */
 export const BACKUP_FAILURES = ['disk', 'memory', 'other'] as const;
 export type BackupFailure = (typeof BACKUP_FAILURES)[number];
 
-/** The field `rulesSwitch` of `/status`. Its durations are running time, so no date affects them. */
+/** The field `rulesSwitch` of `/status`. Its durations count down only while the node runs. */
 export interface SwitchStatus {
   /** The newest version of the rules in this node's release. */
   readonly version: number;
@@ -44,17 +45,17 @@ export type SwitchPlan =
   /** The leader saves a backup, and then switches. */
   | { readonly kind: 'due' };
 
-/** Pure. */
 export function planSwitch({ versionInUse, leader, members }: SwitchFacts): SwitchPlan {
   if (leader.version <= versionInUse) return { kind: 'none' };
   if (leader.isHeld) return { kind: 'held' };
 
-  // A member that is down may have gone back, or may come back with the old release.
+  // A member that is down may come back with the old release, which cannot apply the new rules.
   const reports = [...members];
   const down = reports.filter(([, it]) => it === null).map(([node]) => node);
   const outdated = reports.filter(([, it]) => it !== null && it.version < leader.version).map(([id]) => id);
   if (down.length + outdated.length > 0) return { kind: 'blocked', outdated, down };
 
+  // The member that was upgraded last decides the wait. A failed attempt is reported only once that is over.
   const { failure, retryMs } = leader;
   const waitMs = Math.max(0, ...reports.map(([, it]) => it?.waitMs ?? 0));
   if (waitMs === 0 && retryMs === 0) return { kind: 'due' };

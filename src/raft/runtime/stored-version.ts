@@ -1,5 +1,6 @@
 /*
- * Finds out whether a data folder's cluster is below some version, without changing or replaying the folder.
+ * Finds out whether a data folder still has an old version of the state machine's rules, without changing or
+ * replaying it. A node asks at its start, so that it can copy such a folder before the upgrade.
  */
 
 import { statSync } from 'node:fs';
@@ -13,7 +14,7 @@ import { segmentFileName } from '../storage/segments.ts';
 import { PieceReader, isSnapshotFileName } from '../storage/snapshot-file.ts';
 import { IdentityError } from '../storage/stores.ts';
 
-/** How far a folder's data reaches. */
+/** Where a folder's log ends. */
 export interface DataExtent {
   readonly lastIndex: number;
   /** The index of the last commands, or else of the snapshot. Later entries are Raft's own. */
@@ -22,8 +23,8 @@ export interface DataExtent {
 
 /**
  * Returns the extent of the folder's data, if all of it is below this version of the rules. Returns null if
- * its snapshot or log reaches the version, or if it has neither a snapshot nor a command. Throws like
- * `readFolder`, but leaves a damaged identity to the folder's repair.
+ * its snapshot or log reaches the version, or if it has neither a snapshot nor a command. Throws if the log
+ * is unreadable. A damaged identity file gives null, because opening the folder deals with that.
  */
 export async function readDataBelow(disk: DiskReader, version: number): Promise<DataExtent | null> {
   const identity = intactIdentityOf(disk);
@@ -34,8 +35,8 @@ export async function readDataBelow(disk: DiskReader, version: number): Promise<
   const logReaches = (entries: readonly Entry[]): boolean =>
     entries.some(({ kind, payload }) => kind === 'version' && decodeVersions(payload).behaviour >= version);
 
-  // Every start comes here, so the usual cases must not read everything. A snapshot begins with its version,
-  // and a cluster reaches its first release's version in its first entries.
+  // Every start comes here, so first try a cheap check that settles the usual cases. A snapshot has its
+  // version in its first bytes. A cluster that was created with this version has it in its first log segment.
   const newestSnapshot = disk.list().findLast(isSnapshotFileName);
   const beginningReaches =
     newestSnapshot === undefined
@@ -70,6 +71,7 @@ async function versionOfSnapshot(disk: DiskReader, name: string): Promise<number
   return first === undefined ? null : new SnapshotHeadReader().add(first).versions.behaviour;
 }
 
+/** A view of the disk that lists only the log's first file. */
 const withFirstSegmentOnly = (disk: DiskReader): DiskReader => ({
   list: () => disk.list().filter((name) => name === segmentFileName(1)),
   pathOf: (name) => disk.pathOf(name),
