@@ -4,9 +4,10 @@ import { DAY_MS } from '../../base/units.ts';
 import { EXPIRY_WARNING_MS } from '../../secrets/certificate.ts';
 import { whyInvalid } from '../../secrets/site-certificate.ts';
 import type { OrderFailureCause, SiteCertificateStatus } from '../../status/site-certificate-status.ts';
-import type { CertificateRecord } from './record.ts';
+import type { CertificateRecord, HeldCertificate } from './record.ts';
 import { currentCertificate, failureOf, needsOrder, renewalTime } from './schedule.ts';
 
+/** Administrators are told once an order has been due for this long. */
 const OVERDUE_MS = 3 * DAY_MS;
 
 const GIVE_ANOTHER = 'Replace it: npx --no conclave https --cert FILE --key FILE';
@@ -58,13 +59,13 @@ export function certificateWarning(
     return `${name} has no certificate, so clients cannot connect. Order one: npx --no conclave https --accept-terms. Or give your own, with --cert FILE --key FILE`;
 
   const { source, certificate } = record;
-  const problem = certificate && whyInvalid(certificate, name, nowMs);
-  const rejected = problem === null ? null : `the certificate ${problem}, so clients reject it`;
-  if (source.kind === 'given')
-    return rejected === null ? renewalFailure(record, name, nowMs) : `${rejected}. ${GIVE_ANOTHER}`;
+  const isGiven = source.kind === 'given';
+  const problem = certificate === null ? null : whyInvalid(certificate, name, nowMs);
+  if (problem === null) return isGiven ? givenExpiry(record, name, nowMs) : failedOrder(record, name, nowMs);
 
-  const failed = failedOrder(record, name, nowMs);
-  return rejected === null ? failed : `${rejected}; ${failed ?? 'the leader is ordering a new one'}`;
+  const rejected = `the certificate ${problem}, so clients reject it`;
+  if (isGiven) return `${rejected}. ${GIVE_ANOTHER}`;
+  return `${rejected}; ${failedOrder(record, name, nowMs) ?? 'the leader is ordering a new one'}`;
 }
 
 function failedOrder(record: CertificateRecord, name: string, nowMs: number): string | null {
@@ -75,33 +76,37 @@ function failedOrder(record: CertificateRecord, name: string, nowMs: number): st
   return `ordering a certificate for ${name} failed: ${why}. ${FIXES[cause](name)}. The next attempt is at ${retryAt}. To retry sooner: npx --no conclave https --accept-terms`;
 }
 
-/** The sentence for administrators, once waiting is unlikely to help; otherwise null. */
+/** The text of the alarm that administrators get once waiting is unlikely to help; otherwise null. */
 export function renewalFailure(record: CertificateRecord | null, name: string, nowMs: number): string | null {
   if (record === null) return null;
+  return record.source.kind === 'given'
+    ? givenExpiry(record, name, nowMs)
+    : overdueOrder(record, name, nowMs);
+}
 
-  const { source, certificate, attempts } = record;
-  const expiry =
-    certificate && `${nowMs < certificate.endsAtMs ? 'expires' : 'expired'} at ${iso(certificate.endsAtMs)}`;
-  if (source.kind === 'given') {
-    const warnAtMs =
-      certificate && Math.max(certificate.endsAtMs - EXPIRY_WARNING_MS, renewalTime(certificate));
-    return warnAtMs !== null && nowMs >= warnAtMs
-      ? `the certificate for ${name} ${expiry}. ${GIVE_ANOTHER}`
-      : null;
-  }
+/** Only an operator can replace a given certificate, so its end is announced. */
+function givenExpiry({ certificate }: CertificateRecord, name: string, nowMs: number): string | null {
+  if (certificate === null) return null;
 
+  const warnAtMs = Math.max(certificate.endsAtMs - EXPIRY_WARNING_MS, renewalTime(certificate));
+  return nowMs >= warnAtMs ? `${expiryOf(certificate, name, nowMs)}. ${GIVE_ANOTHER}` : null;
+}
+
+function overdueOrder(record: CertificateRecord, name: string, nowMs: number): string | null {
   const current = currentCertificate(record);
-  const dueAtMs = current === null ? attempts.sinceMs : renewalTime(current);
+  const dueAtMs = current === null ? record.attempts.sinceMs : renewalTime(current);
   if (dueAtMs === null) return null;
 
   // A short-lived certificate would expire within three days, so leave half of its time for the repair.
-  const leftMs = certificate?.isForName === true ? certificate.endsAtMs - dueAtMs : 0;
+  const inUse = record.certificate?.isForName === true ? record.certificate : null;
+  const leftMs = inUse === null ? 0 : inUse.endsAtMs - dueAtMs;
   const patienceMs = leftMs > 0 ? Math.min(OVERDUE_MS, leftMs / 2) : OVERDUE_MS;
   if (nowMs < dueAtMs + patienceMs) return null;
 
-  const state =
-    certificate?.isForName === true
-      ? `the certificate for ${name} ${expiry}, and was not renewed`
-      : `${name} still has no certificate`;
-  return `${state}; ${failedOrder(record, name, nowMs) ?? 'the leader is ordering one'}`;
+  const order = failedOrder(record, name, nowMs) ?? 'the leader is ordering one';
+  if (inUse === null) return `${name} still has no certificate; ${order}`;
+  return `${expiryOf(inUse, name, nowMs)}, and was not renewed; ${order}`;
 }
+
+const expiryOf = ({ endsAtMs }: HeldCertificate, name: string, nowMs: number): string =>
+  `the certificate for ${name} ${nowMs < endsAtMs ? 'expires' : 'expired'} at ${iso(endsAtMs)}`;

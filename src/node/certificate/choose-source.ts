@@ -1,4 +1,8 @@
-/* An operator's request to set where the cluster's certificate comes from. */
+/*
+ * Handles an operator's choice of where the cluster's certificate comes from: an ACME authority, or a given
+ * file. The choice goes into the record that all nodes share (`record.ts`). Each new choice has a higher
+ * `generation`, and the highest wins.
+ */
 
 import { SiteCertificateError, checkSiteCertificate } from '../../secrets/site-certificate.ts';
 import { newPrivateKey } from '../../transport/acme/account-key.ts';
@@ -29,7 +33,7 @@ export async function chooseSource(
   request: SourceRequest,
   { name, nowMs }: { readonly name: string; readonly nowMs: () => number },
 ): Promise<AdminReply> {
-  // The new generation must be higher than any that a majority has stored.
+  // Hear from a majority first, so that the new generation is higher than any that a majority has stored.
   if ((await shared.exchange()) === 'silent') return NO_MAJORITY;
 
   let record: CertificateRecord;
@@ -60,6 +64,7 @@ function recordFor(
     return { generation, source: { kind: 'given' }, attempts: NO_ATTEMPTS, certificate };
   }
 
+  // Choosing the same authority again only asks for an earlier retry.
   const { directory } = request;
   if (known?.source.kind === 'acme' && known.source.directory === directory)
     return { ...known, attempts: afterRetryRequest(known.attempts, nowMs) };

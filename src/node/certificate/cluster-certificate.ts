@@ -1,6 +1,7 @@
 /*
- * The certificate that the cluster holds for its `site`, as one node sees it. This class keeps the node's
- * record current, begins orders on the leader, and answers the ports, the status and the operators.
+ * The TLS certificate for the cluster's `site`, as one node sees it. All nodes share a "record" with the
+ * certificate, its source, and the attempts to order it (`record.ts`). This class keeps the node's copy
+ * current, begins orders on the leader, and serves the TLS ports, `/status` and operators from that copy.
  */
 
 import type { SecureContext } from 'node:tls';
@@ -16,7 +17,7 @@ import { mayOrder } from './schedule.ts';
 import { SharedRecord, type SharedRecordParts } from './shared-record.ts';
 
 const TICK_MS = 500;
-/** Changes are pushed at once. This is for a node that has missed one, and for a save that has failed. */
+/** Nodes send a changed record at once. This regular exchange repairs a missed change, or a failed save. */
 const EXCHANGE_EVERY_MS = 5_000;
 
 export type ClusterCertificateParts = SharedRecordParts &
@@ -38,6 +39,7 @@ export class ClusterCertificate {
   readonly #timer: NodeJS.Timeout;
   /** The order that this node is running. */
   #order: { readonly generation: number; readonly cancel: AbortController } | null = null;
+  /** Infinity while an exchange is running. */
   #nextExchangeAtMs = 0;
   #hasHeardMajority = false;
   #loggedFingerprint: string | undefined;
@@ -104,14 +106,14 @@ export class ClusterCertificate {
     const { record } = this.#shared;
     if (record === null) return;
 
-    if (this.#order !== null) {
-      if (this.#order.generation !== record.generation) this.#order.cancel.abort();
-    } else if (isLeader() && mayOrder(record, nowMs())) {
-      this.#order = { generation: record.generation, cancel: new AbortController() };
-      void runOrder(this.#shared, this.#parts, this.#order.cancel.signal)
-        .catch(onException)
-        .finally(() => (this.#order = null));
-    }
+    // A new generation means that an operator has chosen another source, so the running order is obsolete.
+    if (this.#order !== null && this.#order.generation !== record.generation) this.#order.cancel.abort();
+    if (this.#order !== null || !isLeader() || !mayOrder(record, nowMs())) return;
+
+    this.#order = { generation: record.generation, cancel: new AbortController() };
+    void runOrder(this.#shared, this.#parts, this.#order.cancel.signal)
+      .catch(onException)
+      .finally(() => (this.#order = null));
   }
 
   async #exchange(): Promise<void> {
@@ -131,10 +133,8 @@ export class ClusterCertificate {
     const certificate = record?.certificate ?? null;
     if (certificate !== null && certificate.fingerprint !== this.#loggedFingerprint) {
       const { fingerprint, endsAtMs } = certificate;
-      logger.info(
-        { fingerprint },
-        `serving a certificate that expires at ${new Date(endsAtMs).toISOString()}`,
-      );
+      const expiry = new Date(endsAtMs).toISOString();
+      logger.info({ fingerprint }, `serving a certificate that expires at ${expiry}`);
       this.#loggedFingerprint = fingerprint;
     }
 

@@ -1,4 +1,4 @@
-/* A node's file with the record of the certificate. Its first line is a checksum of the second. */
+/* The file with a node's copy of the certificate (`record.ts`): a line with a checksum, then the JSON. */
 
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ export async function writeRecordFile(path: string, text: string): Promise<void>
   await rm(draft, { force: true });
   await writeFile(draft, `${hash('sha256', text)}\n${text}\n`, { flag: 'wx', mode: 0o600, flush: true });
 
-  // If root runs the node once, its usual user must still be able to read the file. Others may not do this.
+  // If root runs the node once, its usual user must still own the file. For other users, `lchown` may fail.
   const { uid, gid } = await stat(dirname(folder));
   for (const created of [folder, draft]) await lchown(created, uid, gid).catch(() => undefined);
 

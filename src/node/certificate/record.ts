@@ -1,6 +1,7 @@
 /*
- * The record of the cluster's certificate, and how two copies of it are merged. Every node keeps a copy
- * outside the Raft log, because the log goes into backups and the record has private keys.
+ * The "record" holds all that the cluster knows about its TLS certificate: the source that an operator chose,
+ * the attempts to order from it, and the certificate in use. Every node keeps a copy outside the Raft log,
+ * because the log goes into backups and the record has private keys. Nodes merge each other's copies.
  */
 
 import { z } from 'zod';
@@ -36,17 +37,20 @@ const Attempts = z.object({
 });
 export type Attempts = Readonly<z.output<typeof Attempts>>;
 
+/** `doubt` says why clients may reject its chain. */
+const StoredCertificate = z.object({ generation: z.int(), pem: z.string(), doubt: z.string().nullable() });
+
 const StoredRecord = z.object({
   /** Rises whenever an operator chooses another source, or gives a certificate. */
   generation: z.int(),
   source: Source,
   attempts: Attempts,
-  /** Its generation is older than the record's until a new source has delivered. */
-  certificate: z.object({ generation: z.int(), pem: z.string(), doubt: z.string().nullable() }).nullable(),
+  /** After a change of source, the old certificate stays in use, with its old generation. */
+  certificate: StoredCertificate.nullable(),
 });
 type StoredRecord = z.output<typeof StoredRecord>;
 
-export type HeldCertificate = SiteCertificate & Readonly<NonNullable<StoredRecord['certificate']>>;
+export type HeldCertificate = SiteCertificate & Readonly<z.output<typeof StoredCertificate>>;
 
 export interface CertificateRecord extends Readonly<Omit<StoredRecord, 'attempts' | 'certificate'>> {
   readonly attempts: Attempts;
@@ -60,6 +64,7 @@ export interface CertificateRecord extends Readonly<Omit<StoredRecord, 'attempts
 export function mergeRecords(one: CertificateRecord | null, other: CertificateRecord): CertificateRecord {
   if (one === null) return other;
 
+  // The texts only break ties, in the same way on every node.
   const chosen = higher(one, other, ({ generation, source, attempts }) => [
     generation,
     canonical(Source, source),
@@ -80,7 +85,7 @@ export function mergeRecords(one: CertificateRecord | null, other: CertificateRe
   return { ...chosen, certificate };
 }
 
-/** Returns the value whose rank is higher at the first place in which the ranks differ. */
+/** Returns the value with the higher rank. The first difference decides, so `[2, 0]` beats `[1, 9]`. */
 function higher<Value>(one: Value, other: Value, rankOf: (value: Value) => (number | string)[]): Value {
   const otherRank = rankOf(other);
   for (const [index, own] of rankOf(one).entries()) {

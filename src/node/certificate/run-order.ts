@@ -1,4 +1,7 @@
-/* The leader's part: one order of a certificate, with each of its steps noted in the shared record. */
+/*
+ * The leader orders one certificate. It notes each step in the record that all nodes share (`record.ts`), so
+ * that a later leader keeps the back-off, and stays within the authority's rate limits.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
@@ -38,7 +41,7 @@ export async function runOrder(
 ): Promise<void> {
   const { name, logger, nowMs } = parts;
 
-  // An earlier leader may have ordered. It has stored that on a majority, of which one node answers here.
+  // An earlier leader stored its order on a majority before it began, so any majority knows of that order.
   if ((await shared.exchange()) === 'silent') return;
   const { record } = shared;
   if (record?.source.kind !== 'acme' || !mayOrder(record, nowMs())) return;
@@ -59,7 +62,8 @@ export async function runOrder(
   try {
     note(afterBegin(attempts, nowMs()));
     await storeOnMajority(shared, signal);
-    // Another node may have begun an order in the same moment, as leadership passed to it.
+
+    // A new leader may have begun an order at the same moment. Only the one whose note won the merge goes on.
     if (shared.record?.attempts !== attempts) return;
 
     const { directory, accountKey } = record.source;
@@ -84,7 +88,7 @@ async function storeOnMajority(shared: SharedRecord, signal: AbortSignal): Promi
   }
 }
 
-/** Says so if the chain leads to no authority that this machine trusts, as that of a staging directory. */
+/** A warning if this machine trusts no root of the chain, as with Let's Encrypt's staging service. */
 function doubtAbout({ pem }: SiteCertificate): string | null {
   const missing = missingIssuer(pem);
   return (
@@ -103,11 +107,11 @@ function checkIssued(pem: string, record: CertificateRecord, { name, nowMs }: Or
   const problem = whyInvalid(issued, name, nowMs());
   if (problem !== null) refuse(problem);
 
-  // The root may be unknown here, as that of a staging directory is. So only a lone certificate is refused.
-  const isAlone = issued.pem.split('BEGIN CERTIFICATE').length === 2;
+  // An unknown root is only a doubt. But a certificate that lacks its intermediate authority is refused.
+  const isAlone = issued.pem.match(/BEGIN CERTIFICATE/g)?.length === 1;
   if (isAlone && missingIssuer(issued.pem)?.fault === 'certain') refuse('lacks its chain');
 
-  // Otherwise the next order would follow at once, without end.
+  // If the record still needed an order with this certificate in it, orders would follow without end.
   const certificate = { ...issued, generation: record.generation, doubt: null };
   if (needsOrder(mergeRecords(record, { ...record, certificate }), nowMs()))
     refuse('is already due for renewal');

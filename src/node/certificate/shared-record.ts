@@ -1,7 +1,7 @@
 /*
- * A node's copy of the record: in memory, in its file, and exchanged with its peers. An exchange sends this
- * copy and gets the peer's back, so it is both a push and a pull. The copy in memory is used and passed on
- * whether or not it could be saved.
+ * A node's copy of the certificate's record (`record.ts`): in memory, in its file, and exchanged with its
+ * peers. An exchange sends this copy and gets the peer's back, so it is both a push and a pull. The copy in
+ * memory is used and passed on whether or not it could be saved.
  */
 
 import type { Logger } from 'pino';
@@ -28,13 +28,14 @@ export interface SharedRecordParts {
   readonly send: (to: NodeId, body: string) => Promise<string>;
 }
 
-/** What a majority of the voters has done in an exchange. `stored` implies that it has answered. */
-type Majority = 'silent' | 'answered' | 'stored';
+/** What a member or a majority did in an exchange. `stored` means that it answered, and saved too. */
+type Reaction = 'silent' | 'answered' | 'stored';
 
 export class SharedRecord {
   readonly #parts: SharedRecordParts;
   readonly #onChange: () => void;
   #record: CertificateRecord | null = null;
+  /** `#record` as JSON. The file is up to date if `#savedText` equals it. */
   #text = encodeRecord(null);
   #savedText = this.#text;
   #saving: Promise<void> | null = null;
@@ -86,21 +87,17 @@ export class SharedRecord {
   }
 
   /** Saves this copy, and exchanges it with all members. Waits for each of them, but only for seconds. */
-  async exchange(): Promise<Majority> {
-    const { self, members } = this.#parts;
+  async exchange(): Promise<Reaction> {
     const results = await Promise.all(
-      members().map(async ({ id, role }) => ({
-        role,
-        isSaved: await (id === self ? this.#save() : this.#exchangeWith(id)),
-      })),
+      this.#parts.members().map(async ({ id, role }) => ({ role, reaction: await this.#exchangeWith(id) })),
     );
-    // The answers may have brought news.
+    // The answers may have changed this copy.
     void this.#save();
 
     const voters = results.filter(({ role }) => role === 'voter');
     const isMajority = (part: readonly unknown[]): boolean => part.length > voters.length / 2;
-    if (isMajority(voters.filter(({ isSaved }) => isSaved === true))) return 'stored';
-    return isMajority(voters.filter(({ isSaved }) => isSaved !== null)) ? 'answered' : 'silent';
+    if (isMajority(voters.filter(({ reaction }) => reaction === 'stored'))) return 'stored';
+    return isMajority(voters.filter(({ reaction }) => reaction !== 'silent')) ? 'answered' : 'silent';
   }
 
   async close(): Promise<void> {
@@ -112,15 +109,16 @@ export class SharedRecord {
     if (text !== this.#text) this.merge(decodeRecord(text, this.#parts.name));
   }
 
-  /** Resolves with whether the peer has saved the record, or with null if it has not answered. */
-  #exchangeWith(peer: NodeId): Promise<boolean | null> {
-    const exchange = async (): Promise<boolean> => {
-      const { record, isSaved } = Answer.parse(JSON.parse(await this.#parts.send(peer, this.#text)));
+  async #exchangeWith(member: NodeId): Promise<Reaction> {
+    if (member === this.#parts.self) return (await this.#save()) ? 'stored' : 'answered';
+
+    const exchange = async (): Promise<Reaction> => {
+      const { record, isSaved } = Answer.parse(JSON.parse(await this.#parts.send(member, this.#text)));
       this.#receive(record);
-      return isSaved;
+      return isSaved ? 'stored' : 'answered';
     };
-    return withCallbackTimeout<boolean | null>(EXCHANGE_TIMEOUT_MS, null, (done) => {
-      exchange().then(done, () => done(null));
+    return withCallbackTimeout<Reaction>(EXCHANGE_TIMEOUT_MS, 'silent', (done) => {
+      exchange().then(done, () => done('silent'));
     });
   }
 
@@ -131,11 +129,7 @@ export class SharedRecord {
 
     if (this.#saving === null) {
       const written = this.#write().finally(() => (this.#saving = null));
-      this.#saving = withCallbackTimeout(
-        SAVE_TIMEOUT_MS,
-        undefined,
-        (done) => void written.then(() => done(undefined)),
-      );
+      this.#saving = withCallbackTimeout<void>(SAVE_TIMEOUT_MS, undefined, (done) => void written.then(done));
     }
     await this.#saving;
     return isSaved();

@@ -58,10 +58,8 @@ async function signIn(client: Client): Promise<void> {
 async function proveControl(client: Client, order: Order, signal: AbortSignal): Promise<void> {
   const fetchAuthorization = async (): Promise<Authorization> => {
     // The order has one name, and so one authorization.
-    const [authorization] = await client.getAuthorizations({
-      ...order,
-      authorizations: order.authorizations.slice(0, 1),
-    });
+    const authorizations = order.authorizations.slice(0, 1);
+    const [authorization] = await client.getAuthorizations({ ...order, authorizations });
     if (authorization === undefined)
       throw new OrderError('the authority sent an order without an authorization');
     return authorization;

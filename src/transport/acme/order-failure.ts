@@ -24,14 +24,16 @@ export class OrderError extends Error {
 }
 
 const MAX_WHY_LENGTH = 400;
+/** The full stops and spaces that end a text. The lookbehind keeps the search linear. */
+const FINAL_STOPS = /(?<![. ])[. ]+$/;
 
 export function failureFrom(error: unknown): OrderFailure {
-  // The text comes from the authority, and ends up in terminals.
+  // The authority's text ends up in terminals. Put it on one line, without control characters.
   const text = error instanceof Error ? error.message : String(error);
   const why = text
     .replaceAll(/[\p{C}\s]+/gu, ' ')
     .slice(0, MAX_WHY_LENGTH)
-    .replace(/(?<![. ])[. ]+$/, '');
+    .replace(FINAL_STOPS, '');
 
   const { cause = 'authority', retryAfterMs = 0 } = error instanceof OrderError ? error.details : {};
   return { cause, why, retryAfterMs };

@@ -1,6 +1,6 @@
 /* Port 80 of a `site`. It answers a certificate authority's challenges, and redirects all else to HTTPS. */
 
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { SocketSlots } from '../socket-slots.ts';
 
 /** Each connection carries one short request. Beyond this, the address with the most loses its oldest. */
@@ -22,7 +22,7 @@ interface RedirectOptions {
 
 /** Creates a server that does not listen yet. */
 export function createRedirectServer(options: RedirectOptions): Server {
-  const server = createServer((request, response) => respond(request, response, options));
+  const server = createServer(({ url = '' }, response) => respond(url, response, options));
 
   return server.on('connection', (socket) => {
     options.slots.admit(socket);
@@ -31,11 +31,7 @@ export function createRedirectServer(options: RedirectOptions): Server {
   });
 }
 
-function respond(
-  { url: path = '' }: IncomingMessage,
-  response: ServerResponse,
-  options: RedirectOptions,
-): void {
+function respond(path: string, response: ServerResponse, options: RedirectOptions): void {
   response.setHeader('connection', 'close');
   if (!path.startsWith(CHALLENGE_PREFIX))
     return void response.writeHead(308, { location: options.url + (PATH.test(path) ? path : '/') }).end();

@@ -61,11 +61,8 @@ export function addCertificateRoute(app: FastifyInstance, source: AdminSource): 
       const result = await certificate.chooseSource(body.data);
       if (result.code === 'refused') return result;
 
-      const note = certificateAuditEntry(
-        request.operator,
-        result.code === 'done' ? choice : `${choice}, unconfirmed`,
-      );
-      const warning = await writeAuditEntry(source, note);
+      const note = result.code === 'done' ? choice : `${choice}, unconfirmed`;
+      const warning = await writeAuditEntry(source, certificateAuditEntry(request.operator, note));
       return warning === null ? result : { ...result, message: `${result.message}\nWarning: ${warning}` };
     });
     return send(reply, answer);
