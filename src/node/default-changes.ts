@@ -1,8 +1,11 @@
 /*
- * Decides which of a chat's settings must change before a node serves it. The rules begin with open sign-up,
- * and with limits that delete history. Earlier releases left many clusters so. These values are switched to
- * the safe defaults, unless the audit log or a configuration shows that an operator chose them. A new chat
- * also gets its file's limits and its first invitation. `safe-defaults.ts` submits the commands.
+ * Decides which of a chat's settings must change before a node serves it. `safe-defaults.ts` submits the
+ * commands.
+ *
+ * The state machine begins with `OLD_DEFAULTS`: open sign-up, and limits that delete history. Earlier
+ * releases left many clusters so. Each such value is "switched" to `SAFE_VALUES`, unless the audit log or a
+ * configuration shows that an operator chose it. A new chat also gets its file's limits and its first
+ * invitation.
  *
  * Two markers among the shared settings record that sign-up and the limits are decided. Every snapshot and
  * backup has them, and release 1.2.0 keeps but ignores them, so nothing is switched twice.
@@ -31,12 +34,12 @@ interface Values {
   readonly historyLines: number;
   readonly storedMessages: number;
 }
-type Name = keyof Values;
+type Setting = keyof Values;
 
-const OLD: Values = { registration: 'open', whenFull: 'delete-oldest', ...OLD_RETENTION };
-const SAFE: Values = { registration: 'invited', whenFull: 'refuse', ...KEEP_HISTORY };
-const NAMES = Object.keys(OLD) as readonly Name[];
-const LIMIT_NAMES = NAMES.filter((name) => name !== 'registration');
+const OLD_DEFAULTS: Values = { registration: 'open', whenFull: 'delete-oldest', ...OLD_RETENTION };
+const SAFE_VALUES: Values = { registration: 'invited', whenFull: 'refuse', ...KEEP_HISTORY };
+const SETTING_NAMES = Object.keys(OLD_DEFAULTS) as readonly Setting[];
+const LIMIT_NAMES = SETTING_NAMES.filter((name) => name !== 'registration');
 
 /**
  * A marker's value is the cluster time of the decision. The audit log's dates are no substitute, because
@@ -57,15 +60,19 @@ interface Changes {
   readonly markers: readonly string[];
 }
 
+/** Whether the chat has never had an account. */
+const isNew = (chat: Chat): boolean => chat.people().lastAccountIndex === 0;
+
 /** What a node with this configuration must submit; null if there is nothing. */
 export function dueChanges(chat: Chat, config: ClusterConfig): Changes | null {
   const { sharedSettings } = chat.people();
-  // A trial stays open and undecided, so that it is switched when it gains a secret.
+
+  // A trial (a cluster without a secret) stays open. It gets no marker, so a later secret switches it.
   const isOpenTrial = !isStrict(config) && config.signUp !== 'invited';
   const isSignUpDue = !isOpenTrial && !sharedSettings.has(SIGN_UP_MARKER);
   const areLimitsDue = !sharedSettings.has(LIMITS_MARKER);
 
-  // The node that switched could not read this node's configuration, which may have chosen the old value.
+  // If this node's file chooses an old value, the node that switched could not know. So undo that switch.
   const overridden = recentSwitches(chat).filter((name) => isChosenInFile(config, name));
 
   const commands = [
@@ -81,8 +88,8 @@ function signUpCommands(chat: Chat, config: ClusterConfig): readonly CommandBody
   if (!mustSwitch(chat, config, 'registration', chat.people().registration)) return [];
 
   const requireInvitations = { kind: 'registration', registration: 'invited' } as const;
-  if (!isNew(chat))
-    return [operate(config.signUp === undefined ? SAFE_DEFAULTS : CONFIGURATION, requireInvitations)];
+  const sender = config.signUp === undefined ? SAFE_DEFAULTS : CONFIGURATION;
+  if (!isNew(chat)) return [operate(sender, requireInvitations)];
 
   // A node that died halfway may have created the invitation already.
   const key = config.firstInvitationHash;
@@ -97,6 +104,7 @@ function signUpCommands(chat: Chat, config: ClusterConfig): readonly CommandBody
 }
 
 function limitCommands(chat: Chat, config: ClusterConfig): readonly CommandBody[] {
+  // A new chat whose limits nobody has set starts with those of the configuration.
   const current = chat.conversations().limits;
   const isUntouched =
     isNew(chat) &&
@@ -106,14 +114,14 @@ function limitCommands(chat: Chat, config: ClusterConfig): readonly CommandBody[
 
   const values = { ...valuesIn(chat), ...initial };
   const names = LIMIT_NAMES.filter((name) => mustSwitch(chat, config, name, values[name]));
-  const commands = setLimits(chat, initial, pick(SAFE, names));
+  const commands = setLimits(chat, initial, pick(SAFE_VALUES, names));
   if (names.length === 0 || isNew(chat)) return commands;
 
   // The audit entry goes first, so that no change lacks it if this node dies.
-  return [auditLimits(SAFE_DEFAULTS, SAFE, names), ...commands];
+  return [auditLimits(SAFE_DEFAULTS, SAFE_VALUES, names), ...commands];
 }
 
-function undoCommands(chat: Chat, names: readonly Name[]): readonly CommandBody[] {
+function undoCommands(chat: Chat, names: readonly Setting[]): readonly CommandBody[] {
   const commands: CommandBody[] = [];
   if (names.includes('registration'))
     commands.push(operate(CONFIGURATION, { kind: 'registration', registration: 'open' }));
@@ -121,20 +129,16 @@ function undoCommands(chat: Chat, names: readonly Name[]): readonly CommandBody[
   const limits = names.filter((name) => name !== 'registration');
   if (limits.length > 0)
     commands.push(
-      ...setLimits(chat, chat.conversations().limits, pick(OLD, limits)),
-      auditLimits(CONFIGURATION, OLD, limits),
+      ...setLimits(chat, chat.conversations().limits, pick(OLD_DEFAULTS, limits)),
+      auditLimits(CONFIGURATION, OLD_DEFAULTS, limits),
     );
   return commands;
 }
 
 /** The commands that give a chat these limits of conversations, with the changes on top. */
 function setLimits(chat: Chat, base: ConversationLimits, changes: Partial<Values>): readonly CommandBody[] {
-  const {
-    whenFull,
-    storedMessages,
-    historyDays = base.historyDays,
-    historyLines = base.historyLines,
-  } = changes;
+  const { whenFull, storedMessages } = changes;
+  const { historyDays = base.historyDays, historyLines = base.historyLines } = changes;
   const limits = { ...base, historyDays, historyLines };
 
   const commands: CommandBody[] = [];
@@ -167,21 +171,18 @@ export function defaultsNotices(chat: Chat): readonly string[] {
     notices.push(
       'Sign-up was switched from open to invited, which is the default with a secret. To undo that: npx --no conclave users registration open',
     );
-  if (limits.length > 0)
+  if (limits.length > 0) {
+    const oldValues = limits.map((name) => assignments(OLD_DEFAULTS, [name]));
     notices.push(
-      `Old defaults that delete messages were replaced (${assignments(SAFE, limits)}). To undo that: ${conclaveCommand(
-        'limits',
-        limits.map((name) => assignments(OLD, [name])),
-      )}`,
+      `Old defaults that delete messages were replaced (${assignments(SAFE_VALUES, limits)}). To undo that: ${conclaveCommand('limits', oldValues)}`,
     );
+  }
 
   const { historyLines } = chat.conversations().limits;
-  if (switched.includes('whenFull') && historyLines < SAFE.historyLines)
+  if (switched.includes('whenFull') && historyLines < SAFE_VALUES.historyLines)
     notices.push(`historyLines=${historyLines} deletes nothing, because it needs whenFull=delete-oldest.`);
   return notices;
 }
-
-const isNew = (chat: Chat): boolean => chat.people().lastAccountIndex === 0;
 
 function valuesIn(chat: Chat): Values {
   const { historyDays, historyLines } = chat.conversations().limits;
@@ -191,29 +192,32 @@ function valuesIn(chat: Chat): Values {
 }
 
 /** Whether a value is the old default, and nobody has chosen it. */
-const mustSwitch = (chat: Chat, config: ClusterConfig, name: Name, value: Values[Name]): boolean =>
-  value === OLD[name] && !isChosenInFile(config, name) && lastChanges(chat).get(name)?.value !== `${value}`;
+const mustSwitch = (chat: Chat, config: ClusterConfig, name: Setting, value: Values[Setting]): boolean =>
+  value === OLD_DEFAULTS[name] &&
+  !isChosenInFile(config, name) &&
+  lastChanges(chat).get(name)?.value !== `${value}`;
 
-function isChosenInFile({ signUp, limits, origin }: ClusterConfig, name: Name): boolean {
-  if (name === 'registration') return signUp === OLD.registration;
+function isChosenInFile({ signUp, limits, origin }: ClusterConfig, name: Setting): boolean {
+  if (name === 'registration') return signUp === OLD_DEFAULTS.registration;
 
-  // `joined.json` spells out the numbers that were the defaults when its node joined.
-  return limits[name] === OLD[name] && (origin === 'file' || name === 'whenFull');
+  // The numbers in a generated `joined.json` are no choice, only the defaults of the day its node joined.
+  return limits[name] === OLD_DEFAULTS[name] && (origin === 'file' || name === 'whenFull');
 }
 
 /** The settings that were switched recently, and that no operator has set since. */
-function recentSwitches(chat: Chat): readonly Name[] {
+function recentSwitches(chat: Chat): readonly Setting[] {
   const { sharedSettings } = chat.people();
-  const recent = NAMES.filter((name) => {
-    const decidedAtMs = Number(
-      sharedSettings.get(name === 'registration' ? SIGN_UP_MARKER : LIMITS_MARKER) ?? Infinity,
-    );
-    return chat.time.clusterMs - decidedAtMs < UNDO_WITHIN_MS;
+  const recent = SETTING_NAMES.filter((name) => {
+    // A marker is stored after its switch, so a switch without one counts as recent.
+    const decidedAtMs = sharedSettings.get(name === 'registration' ? SIGN_UP_MARKER : LIMITS_MARKER);
+    return decidedAtMs === undefined || chat.time.clusterMs - Number(decidedAtMs) < UNDO_WITHIN_MS;
   });
 
   const values = valuesIn(chat);
   const changes = lastChanges(chat);
-  return recent.filter((name) => values[name] === SAFE[name] && changes.get(name)?.by === SAFE_DEFAULTS);
+  return recent.filter(
+    (name) => values[name] === SAFE_VALUES[name] && changes.get(name)?.by === SAFE_DEFAULTS,
+  );
 }
 
 /** The audit log's newest entry about each setting, with the value that it set. */
@@ -224,15 +228,16 @@ function lastChanges(chat: Chat): ReadonlyMap<string, { by: string; value: strin
     if (what === 'registration') changes.set(what, { by, value: subject });
     if (what !== 'limits') continue;
 
+    // The note is like `historyDays=30 whenFull=refuse`.
     for (const [, name = '', value = ''] of note.matchAll(/\b(\w+)=(\S+)/g)) changes.set(name, { by, value });
   }
   return changes;
 }
 
-const pick = (values: Values, names: readonly Name[]): Partial<Values> =>
+const pick = (values: Values, names: readonly Setting[]): Partial<Values> =>
   Object.fromEntries(names.map((name) => [name, values[name]]));
 
-const assignments = (values: Values, names: readonly Name[]): string =>
+const assignments = (values: Values, names: readonly Setting[]): string =>
   names.map((name) => `${name}=${values[name]}`).join(' ');
 
 export const operate = (operator: string, command: OperatorCommand): CommandBody => ({
@@ -241,7 +246,7 @@ export const operate = (operator: string, command: OperatorCommand): CommandBody
   command,
 });
 
-function auditLimits(sender: string, values: Values, names: readonly Name[]): CommandBody {
+function auditLimits(sender: string, values: Values, names: readonly Setting[]): CommandBody {
   const { operator, command } = limitsAuditEntry(sender, assignments(values, names));
   return operate(operator, command);
 }

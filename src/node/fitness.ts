@@ -1,7 +1,10 @@
 /*
- * Decides whether users are better off on another node. A node that is ready can still lack a valid
- * certificate, a disk that responds, or the space for uploads. Each can fail on all nodes at once, so a node
- * steps back only while a ready peer ranks higher. The best node thus never steps back.
+ * Decides whether users are better off on another node. A proxy asks that in its health check, and so does
+ * keepalived, which moves the site's floating IP address between the machines.
+ *
+ * A node that is ready can still lack a valid certificate, a disk that responds, or the space for uploads.
+ * Each can fail on all nodes at once, so a node steps back (fails the check) only while a ready peer ranks
+ * higher. The best node thus never steps back.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,6 +24,7 @@ const WAIT_FOR_PEERS_MS = 400;
 /** A slow peer's last report counts for this long, so that one late reply does not reverse the decision. */
 const REPORT_VALID_MS = 3_000;
 
+/** `isChecked` means that the node's keepalived runs. */
 const Report = z.object({ rank: z.number(), isReady: z.boolean(), isChecked: z.boolean() });
 type Report = z.output<typeof Report>;
 
@@ -45,16 +49,16 @@ export interface FitnessParts {
   readonly nowMs: () => number;
 }
 
-/** What each part adds to a rank. A certificate counts most, and then the speed of the disk. */
-const WORTH = { certificate: 6, promptDisk: 3, spaceForSome: 1, spaceForAny: 1 };
+/** What each part adds to a rank. The certificate and the disk's speed each outweigh all that follows. */
+const WORTH = { certificate: 6, fastDisk: 3, spaceForSmallUploads: 1, spaceForLargestUpload: 1 };
 const TOP_RANK = Object.values(WORTH).reduce((sum, worth) => sum + worth);
 
 function rankOf({ hasCertificate, isDiskSlow, freeBytes, maxUploadBytes }: Condition): number {
   return (
     WORTH.certificate * Number(hasCertificate) +
-    WORTH.promptDisk * Number(!isDiskSlow) +
-    WORTH.spaceForSome * Number(freeBytes > LOG_RESERVE_BYTES) +
-    WORTH.spaceForAny * Number(freeBytes >= LOG_RESERVE_BYTES + maxUploadBytes)
+    WORTH.fastDisk * Number(!isDiskSlow) +
+    WORTH.spaceForSmallUploads * Number(freeBytes > LOG_RESERVE_BYTES) +
+    WORTH.spaceForLargestUpload * Number(freeBytes >= LOG_RESERVE_BYTES + maxUploadBytes)
   );
 }
 
@@ -68,6 +72,7 @@ export class Fitness {
   readonly #reports = new Map<NodeId, Report & { readonly atMs: number }>();
   /** The peers whose reply is outstanding, so that requests to a silent one do not pile up. */
   readonly #asking = new Set<NodeId>();
+  /** The latest round of requests to the peers. */
   #round = { atMs: -Infinity, ended: Promise.resolve() };
   #checkedAtMs = -Infinity;
 

@@ -21,6 +21,7 @@ export function floatingAddressStatus(
 }
 
 export function floatingAddressWarnings(site: Site | undefined, fitness: Fitness): readonly string[] {
+  // keepalived checks the node every second. If it never has, count from the start of this process.
   const uncheckedMs = Math.min(fitness.uncheckedForMs, performance.now());
   if (site?.address === undefined || uncheckedMs < WARN_AFTER_MS) return [];
 

@@ -23,7 +23,7 @@ import { dueChanges, operate } from './default-changes.ts';
 /** How long the other nodes leave the changes to the leader. */
 const LEADER_FIRST_MS = 1_000;
 const RETRY_MS = 200;
-/** The note of a claim's audit entry, with the node and its incarnation. */
+/** The note of a claim's audit entry, such as `claim.n2.7=` for incarnation 7 of node n2. */
 const CLAIM = /^claim\.(.+)\.(\d+)=$/;
 
 interface SafeDefaultsParts {
@@ -64,13 +64,16 @@ export class SafeDefaults {
   /** Call this whenever the node is active. */
   poll(nowMs: number): void {
     const { self, config, machine, isLeader, wallTimeMs } = this.#parts;
-    if (!this.#isPending || nowMs < this.#nextStepAtMs || machine.rulesVersion < FLOOR) return;
+    if (!this.#isPending || nowMs < this.#nextStepAtMs) return;
+    // The leader has yet to raise the rules to the oldest version that this release serves.
+    if (machine.rulesVersion < FLOOR) return;
 
-    // A node whose claim is open must end it, even if nothing is left to do.
     const incarnation = this.#parts.incarnation();
     const claims = openClaims(machine);
-    const position = claims.findIndex((it) => it.node === self && it.incarnation === incarnation);
-    const hasClaimed = position !== -1;
+    const claimsAhead = claims.findIndex((it) => it.node === self && it.incarnation === incarnation);
+    const hasClaimed = claimsAhead !== -1;
+
+    // A node whose claim is open must end it, even if nothing is left to do.
     const changes = dueChanges(machine, config);
     if (changes === null && !hasClaimed) return this.#finish();
     if (incarnation === null) return;
@@ -79,16 +82,16 @@ export class SafeDefaults {
       this.#dueSinceMs ??= nowMs;
       if (!isLeader() && nowMs - this.#dueSinceMs < LEADER_FIRST_MS) return;
 
-      // Deleting a setting that does not exist leaves only the audit entry, which the clock's report dates.
+      // A claim deletes a setting that does not exist, which leaves only an audit entry. `clock` dates it.
       const claim = store([{ name: `claim.${self}.${incarnation}`, value: null }]);
       return this.#submit([{ kind: 'clock', wallTimeMs: wallTimeMs() }, claim], nowMs, () => undefined);
     }
-    if (position > 0) return;
+    if (claimsAhead > 0) return;
 
-    // The rules would refuse markers that do not fit, and the claims would then never end.
-    const room = MAX_SHARED - machine.people().sharedSettings.size;
+    // Omit markers beyond the limit of shared settings. A refused command would never end the claims.
+    const freeSlots = MAX_SHARED - machine.people().sharedSettings.size;
     const value = `${machine.time.clusterMs}`;
-    const markers = store((changes?.markers ?? []).slice(0, room).map((name) => ({ name, value })));
+    const markers = store((changes?.markers ?? []).slice(0, freeSlots).map((name) => ({ name, value })));
 
     // The node serves even if the rules refuse a change, such as open sign-up in a chat with guests.
     this.#submit([...(changes?.commands ?? []), markers], nowMs, () => this.#finish());
@@ -117,6 +120,7 @@ function openClaims(machine: ChatMachine): readonly Claim[] {
   let claims: Claim[] = [];
   for (const { note } of machine.people().auditLog.filter(isBookkeeping)) {
     const [, node, incarnation] = CLAIM.exec(note) ?? [];
+    // An entry that is no claim has stored the markers, which ends all earlier claims.
     if (node === undefined) claims = [];
     else claims.push({ node: node as NodeId, incarnation: Number(incarnation) });
   }

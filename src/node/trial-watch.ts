@@ -1,6 +1,7 @@
 /*
- * Halts a node without a secret once its log shows that the cluster is more than a trial. The check before
- * the start cannot see that, if the node was down when a `publicUrl` was stored, or has an empty folder.
+ * A cluster without a secret is a "trial", which must stay on loopback and have no `publicUrl`. This halts a
+ * node without a secret once its log shows otherwise. The check before the start can miss that, if the node
+ * was down when a `publicUrl` was stored, or has an empty folder.
  */
 
 import { isStrict, type ClusterConfig } from '../config/cluster-config.ts';
@@ -16,7 +17,7 @@ export function watchTrial(
   halt: Halt,
 ): { close(): Promise<void> } {
   const timer = setInterval(() => {
-    // The operator has added a secret to the file, and restarts the nodes one at a time.
+    // The file has a secret. If it was just added, this node must run until its turn to restart.
     if (isStrict(config)) return;
 
     // A log that is behind may list a member that has been removed since.

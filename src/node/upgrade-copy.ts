@@ -1,9 +1,10 @@
 /*
- * The rise to the floor is automatic, and the release that stored the data may not open it afterwards. A new
- * container or a reboot can start that rise before anybody has made a backup. So before a node first writes
- * to the data of an older cluster, it copies the log and the snapshots to `before-upgrade-INDEX`, inside its
- * data folder. The index is that of the copy's last entry. Only an operator deletes the copy, or moves it
- * back.
+ * Copies an older cluster's data before this release first writes to it. The leader automatically raises such
+ * a cluster to `FLOOR`, the oldest version of the rules that this release serves. The older release may not
+ * open the data after that, and a new container or a reboot can start the upgrade before any backup.
+ *
+ * So a node first copies its log and snapshots to `before-upgrade-INDEX`, inside its data folder. The index
+ * is that of the copy's last entry. Only an operator deletes the copy, or moves it back.
  */
 
 import { constants, readdirSync } from 'node:fs';
@@ -28,8 +29,8 @@ export async function copyBeforeUpgrade(disk: Disk, folder: string, nodeId: stri
   const data = await readDataBelow(disk, FLOOR);
   if (data === null) return null;
 
-  // Below the floor, this release adds no command, so a restart finds the copy complete. If an older
-  // release has added commands since, the data gets another copy.
+  // This release adds no command before the raise, so after a restart the existing copy is still complete.
+  // If the older release has run again and added commands, the data gets another copy.
   if (copiedIndexes(folder).some((index) => index >= data.lastChangeIndex)) return null;
 
   const copy = join(folder, `${PREFIX}${data.lastIndex}`);
@@ -74,12 +75,8 @@ async function copyDurably(from: string, to: string): Promise<void> {
   await copyFile(from, to, constants.COPYFILE_FICLONE);
   adoptPath(to);
 
-  const file = await open(to, 'r+');
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(to, 'r+');
+  await file.sync();
 }
 
 /** Reminds the operator of the copies, because they keep the messages that users delete later. */

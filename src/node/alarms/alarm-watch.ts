@@ -1,6 +1,7 @@
 /*
- * The leader's part in the alarms (`chat/state/alarms.ts`): it asks all members how they are, submits what is
- * new, and delivers the notices. All that must outlast a leader is in the replicated state.
+ * The leader's part in the alarms (`chat/state/alarms.ts`). It asks all members for their health, submits
+ * what has changed, and sends administrators the resulting notices, as chat messages and as emails. Alarms
+ * and unsent notices are replicated, so a new leader continues the work.
  */
 
 import { MINUTE_MS } from '../../base/units.ts';
@@ -12,11 +13,13 @@ import type { ExternalCommand } from '../../transport/pipe/submissions.ts';
 import { findingsOf, type HealthReport } from './findings.ts';
 
 /**
- * The pause after a check that found nothing new. Otherwise the next poll checks again, because cluster time
- * counts a term only up to its last entry, and frequent elections would else delay an alarm.
+ * The pause of a job that can make no progress. While a fault is being timed, `#check` does not pause. The
+ * timing uses cluster time, which loses what follows a term's last entry, so rare entries would delay alarms.
  */
 const QUIET_PAUSE_MS = 10_000;
 const EMAIL_RETRY_MS = MINUTE_MS;
+const DUE_NOW = -Infinity;
+const RUNNING = Infinity;
 
 export interface AlarmWatchParts {
   readonly alarms: () => AlarmViews;
@@ -32,10 +35,13 @@ export interface AlarmWatchParts {
 
 export class AlarmWatch {
   readonly #parts: AlarmWatchParts;
-  /** The jobs run independently, so that neither a silent node nor a slow mail server delays the others. */
+  /**
+   * Each job resolves with the pause before its next run. They run independently, so that neither a silent
+   * node nor a slow mail server delays the others.
+   */
   readonly #jobs = [() => this.#check(), () => this.#sendMessages(), () => this.#sendEmails()].map((run) => ({
     run,
-    dueMs: Number.NEGATIVE_INFINITY,
+    dueMs: DUE_NOW,
   }));
   /** The notices whose email has left this node, until the log has recorded that. */
   #emailed = new Set<string>();
@@ -52,7 +58,7 @@ export class AlarmWatch {
     await Promise.all(
       due.map(async (job) => {
         let pauseMs = QUIET_PAUSE_MS;
-        job.dueMs = Number.POSITIVE_INFINITY;
+        job.dueMs = RUNNING;
         try {
           pauseMs = await job.run();
         } finally {
@@ -62,7 +68,6 @@ export class AlarmWatch {
     );
   }
 
-  /** Like the other jobs, it resolves with the pause before its next run. */
   async #check(): Promise<number> {
     const { alarms, members, ask, submit } = this.#parts;
 
@@ -79,6 +84,7 @@ export class AlarmWatch {
     const results = await Promise.all(
       alarms().nextRecipients.map((account) => submit({ kind: 'alarm-message', account })),
     );
+    // `noted` means that the message must go on waiting for space.
     const isChatFull = results.length > 0 && results.every((it) => it?.kind === 'noted');
     return isChatFull ? QUIET_PAUSE_MS : 0;
   }
@@ -92,18 +98,24 @@ export class AlarmWatch {
     const { emails } = alarms();
     this.#emailed = new Set(emails.map((it) => noticeKey(it)).filter((it) => this.#emailed.has(it)));
 
-    // An administrator's later emails wait behind a failed one, so that no end arrives before its alarm.
+    // An administrator's later emails wait behind a failed one, so that "Alarm over" never comes first.
     const postponed = new Set<number>();
     for (const email of emails) {
       const { account, number } = email;
       if (postponed.has(account)) continue;
 
-      if ((await this.#sendEmail(email)) === 'not-now') postponed.add(account);
-      else if ((await submit({ kind: 'alarm-emailed', account, number })) === undefined) return 0;
+      if ((await this.#sendEmail(email)) === 'not-now') {
+        postponed.add(account);
+        continue;
+      }
+
+      const isRecorded = (await submit({ kind: 'alarm-emailed', account, number })) !== undefined;
+      if (!isRecorded) return 0;
     }
     return postponed.size === 0 ? 0 : EMAIL_RETRY_MS;
   }
 
+  /** Resolves with `taken` if the mail server has accepted the email, or if there is nothing to send. */
   async #sendEmail(email: WaitingEmail): Promise<Outcome> {
     const { alarms, send } = this.#parts;
     const key = noticeKey(email);
@@ -118,7 +130,7 @@ export class AlarmWatch {
   }
 }
 
-/** It has the time, because a mail server that was down makes it late. */
+/** The subject is the text's first sentence. The body adds the time, because the email may be late. */
 const emailOf = ({ to, text, account, number, wallTimeMs }: WaitingEmail): Email => ({
   to,
   id: `alarm-${account}-${number}-${wallTimeMs}`,

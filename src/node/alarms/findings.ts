@@ -2,7 +2,7 @@
  * What counts as a fault, and what administrators read about it. Each node judges its own status, and the
  * leader turns these reports into findings for the command `alarm`. All functions are pure.
  *
- * A text's first sentence is also the subject of its email. No reminder can begin as these texts do.
+ * A text's first sentence is also the subject of its email. Each begins with "Alarm", unlike any reminder.
  */
 
 import { z } from 'zod';
@@ -13,15 +13,17 @@ import { MAX_BACKUP_AGE_MS } from '../../status/nightly-backup.ts';
 import type { NodeStatus, StatusSource } from '../../status/node-status.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 
-/** All disks fill alike, so the alarm must come before uploads stop at the reserve. */
+/** Uploads stop at the reserve, and on all nodes at about the same time. So the alarm comes earlier. */
 const LOW_FREE_BYTES = 2 * LOG_RESERVE_BYTES;
-/** Free space moves up and down with each snapshot, so an alarm needs this margin to end. */
+/** An alarm ends only above this, because free space moves up and down with each snapshot. */
 const ENOUGH_FREE_BYTES = 1.25 * LOW_FREE_BYTES;
 const MAX_CAUSE_LENGTH = 400;
+/** The `node` of an alarm that concerns no single node. */
+const WHOLE_CLUSTER = '';
 /** Without `npx`, because only the command line can adapt that to how Conclave was installed. */
 const DOCTOR = 'conclave doctor';
 
-/** A fault's `detail` has its cause and the next step. */
+/** `unknown` neither raises nor ends an alarm. An object is a fault, with its cause and the next step. */
 const Check = z.union([z.enum(['well', 'unknown']), z.object({ detail: z.string() })]);
 type Check = z.output<typeof Check>;
 
@@ -122,13 +124,13 @@ export function findingsOf(
     (['down', 'disk', 'backup'] as const).map((fault) => findingOf(fault, it.node, it[fault])),
   );
   const ofRemoved = known
-    .filter(({ node }) => node !== '' && !reports.has(node))
+    .filter(({ node }) => node !== WHOLE_CLUSTER && !reports.has(node))
     .map(({ fault, node }): Finding => {
       const text = `Alarm over: ${node} is no longer a member. The alarm was that ${HEADLINES[fault](node)[0]}.`;
       return { fault, node, verdict: 'removed', text };
     });
 
-  return [...ofMembers, ...ofRemoved, findingOf('renewal', '', checkRenewal(members))];
+  return [...ofMembers, ...ofRemoved, findingOf('renewal', WHOLE_CLUSTER, checkRenewal(members))];
 }
 
 /** Any node may be the only one that knows of the failure, so the renewal is well only if all say so. */

@@ -1,6 +1,7 @@
 /*
- * The views of a saved chat of any version. Views assume the floor of the rules or a later version, so an
- * older chat is first raised in memory, as the first leader of its cluster would raise it.
+ * Lets commands such as `restore` read a saved chat of any version. Views work only from `FLOOR` on, the
+ * oldest version of the chat's rules that this release serves. So an older chat is first "raised" to that
+ * version, in memory only.
  */
 
 import type { ChatMachine } from '../../chat/chat-machine.ts';
@@ -9,15 +10,13 @@ import type { SavedChat } from './saved-chat.ts';
 
 type SavedViews = Pick<ChatMachine, 'people' | 'integrations' | 'files' | 'exportViews'>;
 
-/** Raising a chat changes its hash, so compare that first. Its `applier` keeps the stored version. */
+/** Raises the chat in place, unless it is new enough. That changes its hash, so verify the hash first. */
 export function raiseForViews({ machine }: SavedChat): SavedViews {
   machine.behaviourChanged(FLOOR);
   return machine;
 }
 
-/**
- * Whether `raiseForViews` has raised the chat. No log has that step, so such a chat must never be written.
- */
+/** The `applier` keeps the stored version. Never save a raised chat, because no log has that step. */
 export const isRaised = ({ machine, applier }: SavedChat): boolean =>
   machine.rulesVersion > applier.versions.behaviour;
 

@@ -1,8 +1,10 @@
 /*
- * Switches a cluster to the newest version of the rules, once every member has run their release for seven
- * days. Each node counts its own running time on the monotonic clock, so no date can hasten or delay the
- * switch, and a failover loses nothing. The leader asks the others, saves a backup, and raises the version.
- * That backup is the only way back. It also keeps what users delete later, so it expires.
+ * Switches a cluster to the newest version of the rules (the code that decides commands), once every member
+ * has run a release with that version for seven days. An operator can postpone that with a "hold".
+ *
+ * Each node counts its own running time on the monotonic clock, so no date can hasten or delay the switch,
+ * and a failover loses nothing. The leader asks the others, saves a backup, and raises the version. That
+ * backup is the only way back. It also keeps what users delete later, so it expires.
  */
 
 import type { Logger } from 'pino';
@@ -13,7 +15,7 @@ import type { SwitchBackup } from './switch-backup.ts';
 import type { Countdowns, SwitchNote } from './switch-note.ts';
 
 const WAIT_MS = 7 * DAY_MS;
-/** The wait that a hold leaves at least, so that ending the hold never switches at once. */
+/** During a hold, the countdown stops here, so that ending the hold never switches at once. */
 const WAIT_AFTER_HOLD_MS = DAY_MS;
 /** As long as a nightly backup is kept. */
 const KEEP_BACKUP_MS = 7 * DAY_MS;
@@ -23,6 +25,8 @@ const MAX_RETRY_MS = DAY_MS;
 /** How much of its count a node loses in a crash. */
 const SAVE_EVERY_MS = 10 * MINUTE_MS;
 const ASK_EVERY_MS = MINUTE_MS;
+
+const NO_OTHERS: ReadonlyMap<string, MemberReport> = new Map();
 
 const NOT_BEGUN: Countdowns = {
   waitMs: WAIT_MS,
@@ -113,7 +117,7 @@ export class RulesSwitch {
       if (this.#counts.keepMs === 0 && backup.isStored) await backup.remove();
 
       // The other members are asked only once this node itself is ready.
-      if (!isLeader || nowMs < this.#askAtMs || !this.#isDueWith(new Map())) return;
+      if (!isLeader || nowMs < this.#askAtMs || !this.#isDueWith(NO_OTHERS)) return;
       this.#askAtMs = nowMs + ASK_EVERY_MS;
       if (await this.#isDue()) await this.#attempt();
     } finally {
@@ -126,10 +130,12 @@ export class RulesSwitch {
     const { version, monotonicMs, replica, note, backup } = this.#parts;
     this.#saveAtMs = monotonicMs() + SAVE_EVERY_MS;
 
-    // A replica that is still catching up may be at an older version than its cluster.
     const { hasCaughtUp, versionInUse } = replica();
-    if (versionInUse >= version && !backup.isStored) note.remove();
-    else if (hasCaughtUp || this.#counts !== NOT_BEGUN) note.write(this.#counts);
+    const isAllOver = versionInUse >= version && !backup.isStored;
+    if (isAllOver) return note.remove();
+
+    // A replica that is catching up may not know yet that its cluster has switched, so it begins no note.
+    if (hasCaughtUp || this.#counts !== NOT_BEGUN) note.write(this.#counts);
   }
 
   /** Whether this node leads, and every member is ready for the switch. */
@@ -168,7 +174,7 @@ export class RulesSwitch {
     }
     this.#update({ failure: null, retryMs, keepMs: KEEP_BACKUP_MS });
 
-    // A backup takes time, in which an operator may have set a hold, or gone back.
+    // A backup takes time, in which an operator may have set a hold, or downgraded a node.
     if (!(await this.#isDue())) return backup.remove();
 
     // The backup stays after a refusal too, because the next leader may still commit the entry.

@@ -11,20 +11,17 @@ import { RulesSwitch, type SwitchReplica } from './rules-switch.ts';
 import { SwitchBackup } from './switch-backup.ts';
 import { switchNoteIn } from './switch-note.ts';
 
-/** The route on the peer port at which a node reports its count. Release 1.2.0 answers it with 404. */
+/** The route on the peer port at which a node reports its countdown. Release 1.2.0 answers it with 404. */
 const REPORT_PATH = '/rules-switch';
 const Report = z.object({ version: z.int(), waitMs: z.int().min(0) });
 
 const POLL_EVERY_MS = 2_000;
 
-interface SwitchNode extends Pick<
-  NodeParts,
-  'self' | 'config' | 'logger' | 'release' | 'replication' | 'files'
-> {
+type SwitchNode = Pick<NodeParts, 'self' | 'config' | 'logger' | 'release' | 'replication' | 'files'> & {
   readonly folderPath: string;
   readonly diskStall: DiskStall;
   readonly folder: { readonly folderId: string };
-}
+};
 
 export interface RunningSwitch {
   status(): SwitchStatus;
@@ -34,6 +31,7 @@ export interface RunningSwitch {
 /** @param httpAddress this node's own. It is first called once the node has caught up. */
 export function startSwitch(node: SwitchNode, httpAddress: () => string): RunningSwitch {
   const { self, config, logger, replication, files, folderPath, folder } = node;
+  // Versions are numbered from 1, so this is the release's newest.
   const version = node.release.rules.length;
 
   const backup = new SwitchBackup({
@@ -83,7 +81,8 @@ export function startSwitch(node: SwitchNode, httpAddress: () => string): Runnin
 function replicaReader({ node, machine, service }: SwitchNode['replication']): () => SwitchReplica {
   let hasCaughtUp = false;
   return () => {
-    // A node loses its incarnation for a moment after every long pause, and its count must go on.
+    // A node has caught up once the log has registered its run (incarnation), at a version that it serves.
+    // It stays so, although it loses the incarnation briefly after a long pause, so the countdown goes on.
     const { incarnation, role, members } = node.status();
     hasCaughtUp ||= incarnation !== null && !service.isBelowFloor;
 

@@ -83,27 +83,18 @@ export class SwitchBackup {
 
   #runChild(): Promise<Outcome> {
     const { nodeFolder, address, secretFile } = this.#parts;
-    const command = [
-      'backup-before-switch',
-      nodeFolder,
-      address(),
-      ...(secretFile === null ? [] : [secretFile]),
-    ];
+    const args = [programFile('bin/conclave.js'), 'backup-before-switch', nodeFolder, address()];
+    if (secretFile !== null) args.push(secretFile);
     const options = { timeout: TIMEOUT_MS, signal: this.#closed.signal };
 
     return new Promise((resolve) => {
-      execFile(
-        process.execPath,
-        [programFile('bin/conclave.js'), ...command],
-        options,
-        (error, _, stderr) => {
-          if (error === null) return resolve({ kind: 'saved' });
+      execFile(process.execPath, args, options, (error, _, stderr) => {
+        if (error === null) return resolve({ kind: 'saved' });
 
-          const failure = error.code === EXIT_NO_SPACE ? 'disk' : 'other';
-          const why = stderr.trim() || `its process ended with ${error.signal ?? error.code}`;
-          resolve({ kind: 'failed', failure, why });
-        },
-      );
+        const failure = error.code === EXIT_NO_SPACE ? 'disk' : 'other';
+        const why = stderr.trim() || `its process ended with ${error.signal ?? error.code}`;
+        resolve({ kind: 'failed', failure, why });
+      });
     });
   }
 }

@@ -1,6 +1,6 @@
 /*
- * Stores a node's countdowns to the switch of the rules across restarts. Going back to another release must
- * reset them, even if all nodes go back at once and none is left to see it:
+ * The "note" is a file that keeps the countdowns of `rules-switch.ts` across restarts. A downgrade must reset
+ * them, even if all nodes are downgraded at once, so that none observes it. Two things ensure that:
  * - A release with another newest version of the rules deletes the note when it reads it.
  * - Release 1.2.0 knows of no note. But at its start it deletes every `*.part` in the folder of uploads, so
  *   the note has such a name.
@@ -14,12 +14,13 @@ import { BACKUP_FAILURES } from '../../status/rules-switch.ts';
 import { SWITCH_NOTE } from '../../uploads/file-folder.ts';
 import { filesFolder } from '../node-files.ts';
 
-/** `SwitchStatus` explains the fields. `attempts` counts the backups that this node has begun. */
+/** The time left until this node may switch, try again after a failure, and delete its backup. */
 export type Countdowns = Readonly<z.output<typeof Countdowns>>;
 const Countdowns = z.object({
   waitMs: z.int().min(0),
   retryMs: z.int().min(0),
   keepMs: z.int().min(0),
+  /** The backups that this node has begun. */
   attempts: z.int().min(0),
   failure: z.enum(BACKUP_FAILURES).nullable(),
 });
@@ -31,7 +32,7 @@ export interface SwitchNote {
   remove(): void;
 }
 
-/** @param folderId the ID of the data folder, since operators may copy uploads from one node to another. */
+/** @param folderId ties the note to its data folder, since operators may copy uploads between nodes. */
 export function switchNoteIn(nodeFolder: string, folderId: string, version: number): SwitchNote {
   const path = join(filesFolder(nodeFolder), SWITCH_NOTE);
   const Note = z.object({ folderId: z.literal(folderId), version: z.literal(version), counts: Countdowns });
