@@ -1,6 +1,6 @@
 /*
- * Makes the user of the first invitation an administrator (`chat/state/first-invitation.ts`). Nodes submit
- * ordinary operator commands for that, so it needs no rule of its own.
+ * `conclave init` prints a link with the "first invitation", whose user becomes an administrator. Nodes
+ * arrange that with ordinary operator commands. `chat/state/first-invitation.ts` finds the user.
  */
 
 import type { CommandBody } from '../chat/commands/index.ts';
@@ -17,8 +17,9 @@ export function dueFirstGrant({ access }: PeopleViews): readonly CommandBody[] {
 }
 
 /**
- * The command that uses up the first invitation for an account that single sign-on has just opened. Null if
- * the code is not that of the open first invitation.
+ * Single sign-on creates accounts without using an invitation. So if the user came with the code of the first
+ * one, this command revokes it in their name. Its audit entry tells `dueFirstGrant` who gets the role.
+ * Returns null for any other code.
  */
 export function useBySignOn(views: PeopleViews, name: string, code: string): Revocation | null {
   const invitation = views.invitations.find(({ key }) => key === invitationKeyOf(code));

@@ -1,7 +1,8 @@
 /*
- * A message that ends with a file's address opens that file for its readers. So before a node submits a
- * command, it turns each address that the sender may not pass on into a plain link. Otherwise a former member
- * could post a URL that they have kept, and open the file through their own message.
+ * A message that ends with a file's address, such as `/files/ID/a.jpg?bytes=812`, "carries" that file: all
+ * its readers can open it. So before a node submits a command, it cuts `?bytes=…` from each address that the
+ * sender may not pass on. The plain link that remains grants nothing. Otherwise a former member could post a
+ * URL that they have kept, and open the file through their own message.
  */
 
 import type { Pausing } from '../base/cold-store.ts';
@@ -10,7 +11,7 @@ import type { AccountIndex } from '../chat/ids.ts';
 import { MAX_CARRIED_FILES, addressedFiles, withPlainLinks } from '../chat/text/file-address.ts';
 import type { FileViews } from '../chat/views/file-views.ts';
 
-/** Captures the ID in the page's link to a message, which each forward has near its start. */
+/** Captures the ID in a link to a message, such as `/#/4711`. A forward links to its original. */
 const MESSAGE_LINK = /\/#\/(\d{1,15})\b/g;
 /** Each link may cost a read from the disk. */
 const MAX_LINKS = 8;
@@ -33,13 +34,13 @@ function mapTexts<Value>(value: Value, change: (text: string) => string): Value 
   return Object.fromEntries(fields) as Value;
 }
 
-/** The IDs of the files whose addresses are in a command, from the last one, without its own uploads. */
+/** The IDs of the files whose addresses are in a command, last first, except for its new uploads. */
 export function repeatedFiles(body: CommandBody): readonly string[] {
   const ids: string[] = [];
   forEachText(body, (text) => ids.push(...addressedFiles(text)));
   if (ids.length === 0) return ids;
 
-  // The rules refuse an upload that was sent before, so no other message's file can pass for one.
+  // The command's new uploads need no check. The rules refuse an upload that any message has used.
   const parts = 'parts' in body ? (body.parts ?? []) : [body];
   const uploads = parts.map((part) =>
     'file' in part && typeof part.file === 'object' ? part.file?.id : null,
@@ -47,7 +48,7 @@ export function repeatedFiles(body: CommandBody): readonly string[] {
   return [...new Set(ids.toReversed())].filter((id) => !uploads.includes(id));
 }
 
-/** Cuts the addresses of the files that the user cannot open. Null stands for a sender without a login. */
+/** For a user's command: cuts the addresses of the files that they cannot open, or all without a login. */
 export function* withoutFilesClosedTo(
   views: () => FileViews,
   account: AccountIndex | null,
@@ -55,8 +56,9 @@ export function* withoutFilesClosedTo(
 ): Pausing<CommandBody> {
   if (account === null) return yield* keepingOnly(views, body, () => false);
 
-  // A node knows only the copies that it has read lately, and a client may have moved here from another node.
-  // So the messages that the command edits or links to count as carriers too.
+  // The user may have a file only from a forward. `mayOpenByCopy` knows just the forwards that this node has
+  // read lately, and the client may have come from another node. So also check the messages that the command
+  // edits or links to.
   const linked: number[] = [];
   forEachText(body, (text) =>
     linked.push(...Array.from(text.matchAll(MESSAGE_LINK), ([, id]) => Number(id))),
@@ -69,14 +71,14 @@ export function* withoutFilesClosedTo(
   return yield* keepingOnly(views, body, (id) => carried.includes(id) || views().mayOpenByCopy(account, id));
 }
 
-/** Cuts all addresses but those of the bot's own files, because a webhook's code gives no right to read. */
+/** For a webhook's post: keeps only the files that its bot has sent, because a webhook may read nothing. */
 export const withoutFilesOfOthers = <Body extends CommandBody>(
   views: (() => FileViews) | undefined,
   bot: AccountIndex,
   body: Body,
 ): Pausing<Body> => keepingOnly(views, body, (id) => views?.().isSentBy(bot, id) === true);
 
-/** A missing file is cut like a hidden one, so that the result does not show whether it exists. */
+/** Cuts every address that fails `isKept`. That includes missing files, so the result reveals nothing. */
 function* keepingOnly<Body extends CommandBody>(
   views: (() => FileViews) | undefined,
   body: Body,

@@ -1,6 +1,7 @@
 /*
- * Revokes the invitations of users who are shut out (`chat/state/leavers-invitations.ts`) in a cluster whose
- * rules do not do that yet. Nodes submit the ordinary operator command for it.
+ * A "leaver" is a user who was banned, deleted or otherwise shut out. They could sign up again with an
+ * invitation whose code they have, so such invitations are revoked. From version 13 on, the rules do that
+ * (`chat/state/leavers-invitations.ts`). Until then, nodes submit the operator commands built here.
  */
 
 import type { CommandBody } from '../chat/commands/index.ts';
@@ -33,15 +34,15 @@ export const isStillValid = (invitation: number, views: PeopleViews): boolean =>
 export const revocationsOf = (invitations: readonly number[], views: PeopleViews): readonly Revocation[] =>
   invitations.filter((it) => isStillValid(it, views)).map(revocationOf);
 
-/** The leader's commands for all other leavers, such as users who have deleted their own accounts. */
+/** The leader submits these regularly. They also cover users who have deleted their own accounts. */
 export function dueRevocations(views: PeopleViews): readonly Revocation[] {
   if (hasFeature(views.rules, 'leaversInvitations')) return [];
   return views.access.invitationsUsedByLeavers().map(revocationOf);
 }
 
 /**
- * What `status` prints about those revocations, because colleagues may still need the link. It ends with the
- * next invitation, or at the switch of the rules.
+ * What `status` prints about automatic revocations, because colleagues may still need the link. The notice
+ * ends once an invitation is created, or the cluster uses version 13.
  */
 export function revocationNotices({ rules, auditLog }: PeopleViews): readonly string[] {
   if (hasFeature(rules, 'leaversInvitations')) return [];

@@ -1,6 +1,6 @@
 /*
- * Decides who may download a file: operators, and the users who may read a message that carries it. A profile
- * picture is public.
+ * Decides who may download a file: operators, and the users who may read a message that "carries" it, such as
+ * its own message or a forward. Users prove their login by signing the URL. Profile pictures are public.
  */
 
 import type { FastifyRequest } from 'fastify';
@@ -21,7 +21,7 @@ export type DownloadAccess = 'allowed' | 'needs-login' | 'hidden';
 export const needsNoLogin = (request: FastifyRequest, id: string, source: DownloadAccessSource): boolean =>
   source.isFromOperator(request) || source.views().isProfilePicture(id);
 
-/** Reads this node's replica. The result is valid only until the caller waits for something else. */
+/** Decides by this node's current state. Rights can end at any time, so call it again after each wait. */
 export async function downloadAccess(
   request: FastifyRequest,
   id: string,
@@ -40,15 +40,15 @@ export async function downloadAccess(
   return runView(source.views().read(decide));
 }
 
-/** The message that the URL names with `in=ID`, as one that carries the file. */
+/** The message through which the user claims the file, which the URL names with `in=ID`. */
 export function carrierOf({ query }: FastifyRequest): number | undefined {
   const { in: id } = query as Readonly<Record<string, unknown>>;
   return typeof id === 'string' ? (parsePositive(id) ?? undefined) : undefined;
 }
 
 /**
- * Whether a browser opens the URL in a tab. Over plain HTTP it sends no `Sec-Fetch-Mode`. A `download` does
- * not count, because the browser would save the page under the file's name.
+ * Whether a browser opens the URL in a tab, and so can show a page in place of the file. This uses `Accept`,
+ * because plain HTTP gets no `Sec-Fetch-Mode`. With `?download`, the browser would save that page instead.
  */
 export const isNavigation = ({ method, headers, query }: FastifyRequest): boolean =>
   method === 'GET' && headers.accept?.includes('text/html') === true && !('download' in Object(query));

@@ -1,7 +1,7 @@
 /*
- * A node serves no rules below the floor (`chat/version-table.ts`). Its state is below it while it replays
- * its log from the start, and until the leader has raised a new or older cluster. This gate holds back every
- * route that it does not list, so a new route is closed by default.
+ * Holds back HTTP requests while the node is starting. The "floor" is the oldest version of the chat's rules
+ * that this release serves. A node is below it while it replays its log from the start, and until the leader
+ * has raised a new or older cluster. Every route that is not listed here waits, including any new one.
  */
 
 import type { FastifyInstance } from 'fastify';
@@ -55,9 +55,10 @@ export function addFloorGate(
     const { url = '' } = routeOptions;
     if (is404 || ROUTES_BELOW_FLOOR.has(url) || ROUTES_BELOW_FLOOR.has(`${method} ${url}`)) return next();
 
-    // `isCurrentWithin` needs a linearizable read, which `PipeService.readSafe` fails below the floor.
     // Operators' commands retry the code `no-leader`.
     const code = routeOptions.config.admits === 'anyone' ? 'unavailable' : 'no-leader';
+
+    // A node never counts as current below the floor (`PipeService.readSafe`), so this waits for the floor.
     void source.isCurrentWithin(CATCH_UP_TIMEOUT_MS).then((isCurrent) => {
       if (isCurrent) next();
       else void reply.code(503).header('retry-after', '1').send({ code, message: STILL_STARTING });

@@ -1,6 +1,7 @@
 /*
- * Answers the unencrypted requests that `PlainPorts` restricts. Monitoring stays, pages and links are
- * redirected to HTTPS, and everything else is refused. Operators' commands are encrypted with their keys.
+ * On a node with TLS ports, turns away unencrypted HTTP requests from outside the cluster (`PlainPorts`).
+ * Monitoring stays open, pages and links are redirected to HTTPS, and everything else is refused. Operators'
+ * commands pass, because they arrive encrypted with their keys.
  */
 
 import type { IncomingMessage } from 'node:http';
@@ -11,8 +12,9 @@ import { isThroughProxy } from './admin/admin-guard.ts';
 import type { Refusal } from './web-sockets.ts';
 
 /** The routes for monitoring. `*` has the cluster page, and the scripts and styles that it needs. */
-const MONITORING_ROUTE =
-  /^(\*|\/(status|metrics|metrics\/targets|healthz|readyz|settings|limits|events|nodes))$/;
+const MONITORING_ROUTES: ReadonlySet<string> = new Set(
+  '* /status /metrics /metrics/targets /healthz /readyz /settings /limits /events /nodes'.split(' '),
+);
 
 const pathOf = ({ url = '/' }: IncomingMessage): string => url.split('?')[0] ?? '';
 
@@ -26,11 +28,12 @@ export function turnAwayPlainRequest(
   reply: FastifyReply,
 ): boolean {
   const { raw, method, routeOptions } = request;
-  const isMonitoring = MONITORING_ROUTE.test(routeOptions.url ?? '') && pathOf(raw) !== '/';
+  const isChatPage = pathOf(raw) === '/';
+  const isMonitoring = MONITORING_ROUTES.has(routeOptions.url ?? '') && !isChatPage;
   if (isMonitoring || !isRestricted(ports, raw)) return false;
 
-  // A sender that followed a redirect would go on sending its code unencrypted, and nobody would notice. A
-  // proxy may stand behind the HTTPS address itself, so its browsers would be redirected forever.
+  // Webhooks and the API get no redirect. They would follow it, and keep sending their secrets unencrypted.
+  // Nor does a proxy. It may serve the HTTPS address itself, and its browsers would be redirected forever.
   const origin = httpsOriginFor(ports, raw);
   const isApi = routeOptions.url?.startsWith('/api/') === true;
   const isLink = (method === 'GET' || method === 'HEAD') && request.url.startsWith('/') && !isApi;
@@ -39,7 +42,7 @@ export function turnAwayPlainRequest(
     return true;
   }
 
-  // A request for an unknown path would have failed anyway.
+  // Warn the operator, unless the path is unknown and the request would have failed anyway.
   if (!request.is404) ports.reportRefusal(raw.socket);
   void reply.code(403).send({ code: 'not-allowed', message: refusalText(raw, origin) });
   return true;

@@ -21,18 +21,21 @@ export type SkipReason =
   | 'shared-address'
   | 'emailed';
 
+export const isImported = ({ origin }: PersonSummary): boolean => origin !== '';
+
 /** Why the person gets no email; null if one is due. */
 export function skipReasonOf(
   views: PeopleViews,
   person: PersonSummary,
   links: EmailedLinks,
 ): SkipReason | null {
-  if (person.origin === '') return 'not-imported';
+  if (!isImported(person)) return 'not-imported';
   if (person.ban !== null) return 'deactivated';
   if (person.ssoIdentity !== '' || views.access.isSsoRequiredOfAll) return 'single-sign-on';
 
-  // An import can be linked to an account that is older than the record of logins.
-  if (person.loginMs !== 0 || person.password !== 'to-choose') return 'signed-in';
+  // An import may have reused an account from before logins were recorded, so the password counts too.
+  const hasLoggedIn = person.loginMs !== 0 || person.password !== 'to-choose';
+  if (hasLoggedIn) return 'signed-in';
 
   // An import stores the export's addresses unchecked. Whoever reads a shared one could take either account.
   if (!isMailAddress(person.mail)) return 'no-address';

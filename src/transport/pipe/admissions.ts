@@ -1,4 +1,7 @@
-/* Adds to the reply of `invite`, `add` and `admin|invite-guest` the guests whom the new one will meet. */
+/*
+ * Guests in one room see each other. So the reply to a user who admits a guest (`invite`, `add` or
+ * `admin|invite-guest`) names the room's other guests, as in `[they will meet eve and gus]`.
+ */
 
 import type { ChatResult } from '../../chat/state/result.ts';
 import { describeOtherGuests, otherGuestsOf } from '../../chat/text/other-guests.ts';
@@ -17,9 +20,10 @@ export function otherGuestsAfter(
   { number }: Connection,
   result: ChatResult,
 ): string {
-  if (result.kind !== 'done' || !/^(?:added|invited)-guest-/.test(result.action)) return '';
+  if (result.kind !== 'done') return '';
+  if (!result.action.startsWith('added-guest-') && !result.action.startsWith('invited-guest-')) return '';
 
-  // A retry gets the stored result, so the caller's rights are checked now.
+  // A retry gets the stored result, so check the rights now. Only room operators get `guestNames`.
   const caller = views.connection(node, number)?.account;
   const room = caller && views.conversations().room(caller.index, result.subject);
   return room?.guestNames === undefined ? '' : describeOtherGuests(otherGuestsOf(room, [result.name]));

@@ -22,7 +22,10 @@ export const closesOpenAccounts = ({ isStrict, openAccounts }: PipeOptions): boo
  */
 export function mayUseClosedAccount(service: PipeService, pending: PendingRequest): boolean {
   const id = unprovenAccountId(service, pending);
-  return id !== null && (service.context.views.credentialById(id)?.passwordHash ?? null) === null;
+  if (id === null) return false;
+
+  const account = service.context.views.credentialById(id);
+  return account === undefined || account.passwordHash === null;
 }
 
 export function refuseClosedAccount(service: PipeService, pending: PendingRequest): Reply | null {
@@ -32,11 +35,14 @@ export function refuseClosedAccount(service: PipeService, pending: PendingReques
 
 /** The refusal if this account is closed to the request's connection, whatever the request proves. */
 export function refuseIfClosed({ context }: PipeService, pending: PendingRequest, id: string): Reply | null {
-  if (!isRestricted(context.options, pending) || context.views.credentialById(id)?.passwordHash !== null)
-    return null;
+  if (!isRestricted(context.options, pending)) return null;
+
+  const account = context.views.credentialById(id);
+  if (account === undefined || account.passwordHash !== null) return null;
   return oneLine('denied', inBrackets(refusalText('account-closed')));
 }
 
+/** The node's own connection is exempt, because it deletes the temporary accounts of IRC clients. */
 const isRestricted = (options: PipeOptions, { connection }: PendingRequest): boolean =>
   closesOpenAccounts(options) && connection.listener.isInternal !== true;
 
@@ -46,13 +52,17 @@ function unprovenAccountId({ context, passwords }: PipeService, pending: Pending
   if (!isRestricted(context.options, pending)) return null;
 
   switch (request.kind) {
-    // `attach` is the login of an IRC client. With a prefix such as `otp`, no app password is tried.
+    // `attach` is the login of an IRC client.
     case 'login':
     case 'attach': {
-      if (request.kind === 'login' && passwords.resetFor(request.id, request.password) !== null) return null;
+      const { id, password } = request;
+      const usesEmailedLink = request.kind === 'login' && passwords.resetFor(id, password) !== null;
+      if (usesEmailedLink) return null;
 
-      const hasPrefix = 'factor' in factorFieldOf(context, pending);
-      return !hasPrefix && passwords.appKeyFor(request.id, request.password) !== null ? null : request.id;
+      // A login with a second factor never tries an app password.
+      const hasFactor = 'factor' in factorFieldOf(context, pending);
+      const usesAppPassword = !hasFactor && passwords.appKeyFor(id, password) !== null;
+      return usesAppPassword ? null : id;
     }
 
     case 'collect':

@@ -30,7 +30,10 @@ interface Refusals {
   isAnnouncing: boolean;
 }
 
-/** Of the notices that several nodes submit at once, the chat stores one. No sender's ID has this digest. */
+/**
+ * The chat drops a post that repeats a recent ID, so several nodes that announce at once cause one notice.
+ * A sender's IDs are hashed with its webhook's key, which is never empty, so none can equal this one.
+ */
 const NOTICE_ID = pendingIdOf('', 'refusal');
 const NOTICE_TIMEOUT_MS = 3_000;
 /** The retries outlast an election, and the rate limit of a webhook in a burst of alerts. */
@@ -54,7 +57,7 @@ export class HookRefusals {
     const refusals = this.#refusalsOf(bot.index);
     refusals.refusedMs = this.#source.wallTimeMs();
 
-    // The log omits the channel too, which a broken script may fill with any text.
+    // The warning does not quote the channel, which a broken script may fill with any text.
     if (!this.#isWithin(HOUR_MS, refusals.loggedMs)) {
       refusals.loggedMs = refusals.refusedMs;
       this.#source.warn?.(
@@ -64,16 +67,7 @@ export class HookRefusals {
     }
 
     if (refusals.isAnnouncing || this.#isWithin(HOUR_MS, refusals.noticeMs)) return;
-    refusals.isAnnouncing = true;
-    await new Promise<void>((onAttempt) => {
-      // The sender waits for one attempt only. If all fail, its next refused post starts again.
-      this.#announce(key, refusals, onAttempt)
-        .catch((error: unknown) => this.#source.warn?.('webhook-refused', `no notice: ${String(error)}`))
-        .finally(() => {
-          refusals.isAnnouncing = false;
-          onAttempt();
-        });
-    });
+    await new Promise<void>((releaseSender) => void this.#announce(key, refusals, releaseSender));
   }
 
   /**
@@ -106,7 +100,7 @@ export class HookRefusals {
     return found;
   }
 
-  /** A new record displaces those of deleted webhooks, so there are no more records than accounts. */
+  /** Finds or creates a bot's record. Creating one drops those of deleted webhooks, which bounds the map. */
   #refusalsOf(bot: AccountIndex): Refusals {
     const known = this.#byBot.get(bot);
     if (known !== undefined) return known;
@@ -120,11 +114,20 @@ export class HookRefusals {
     return refusals;
   }
 
-  async #announce(key: string, refusals: Refusals, onAttempt: () => void): Promise<void> {
-    for (let retries = 0; retries <= MAX_RETRIES; retries += 1) {
-      if ((await this.#postNotice(key, refusals)) === 'over') return;
-      onAttempt();
-      await sleep(RETRY_DELAY_MS, undefined, { ref: false });
+  /** Posts the notice. The sender waits for one attempt only. If all fail, its next refusal starts again. */
+  async #announce(key: string, refusals: Refusals, releaseSender: () => void): Promise<void> {
+    refusals.isAnnouncing = true;
+    try {
+      for (let retries = 0; retries <= MAX_RETRIES; retries += 1) {
+        if ((await this.#postNotice(key, refusals)) === 'over') return;
+        releaseSender();
+        await sleep(RETRY_DELAY_MS, undefined, { ref: false });
+      }
+    } catch (error) {
+      this.#source.warn?.('webhook-refused', `no notice: ${String(error)}`);
+    } finally {
+      refusals.isAnnouncing = false;
+      releaseSender();
     }
   }
 

@@ -1,4 +1,8 @@
-/* Builds the audit entries that the rules do not define. `chat/views/audit-entries.ts` has their format. */
+/*
+ * Builds audit entries for actions that the state machine has no command for, such as a backup. Its released
+ * behavior cannot change, so each entry is written by a harmless command, such as an invitation with no uses.
+ * A suffix on the operator's name (`ann, backup`) marks it for `chat/views/audit-entries.ts` to decode.
+ */
 
 import { randomBytes } from 'node:crypto';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
@@ -39,14 +43,14 @@ export const certificateAuditEntry = (operator: string, choice: string): AuditNo
 /** More names than this may not fit an entry's note. */
 const MAX_NAMED = 10;
 
-/** The command that stores the record of emailed password links. Its entry names their recipients. */
+/** The command that stores `setting`, the list of emailed password links. Its entry names the recipients. */
 export function emailedLinksAuditEntry(
   operator: string,
   names: readonly string[],
-  record: { readonly name: string; readonly value: string },
+  setting: { readonly name: string; readonly value: string },
 ): Omit<AuditNote, 'subject'> {
-  // Deleting a setting that cannot exist, because its name has a space, only adds that name to the note.
+  // The entry lists the changed settings. So deleting `to ann, ben`, which cannot exist, adds the names.
   const recipients = names.length > MAX_NAMED ? `${names.length} people` : names.join(', ');
-  const values = [{ name: `to ${recipients}`, value: null }, record];
+  const values = [{ name: `to ${recipients}`, value: null }, setting];
   return { operator: operator + LINKS_SUFFIX, command: { kind: 'settings', values } };
 }

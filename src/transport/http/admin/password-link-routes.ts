@@ -1,7 +1,7 @@
 /*
  * The routes behind `conclave users email-imported`. `GET /password-links` lists the imported people, and
- * `POST` emails some of them. An email is recorded only once the mail server has accepted it. So a node that
- * dies in between causes a second email, and never a missing one.
+ * `POST` emails some of them. The cluster records who was emailed (`emailed-links.ts`), but only after the
+ * mail server has accepted. So a node that dies in between causes a second email, and never a missing one.
  */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
@@ -15,7 +15,13 @@ import {
   type EmailedLink,
   type EmailedLinks,
 } from '../../mail/emailed-links.ts';
-import { IMPORT_LINK_DAYS, MAX_NAMES, skipReasonOf, type SkipReason } from '../../mail/imported-people.ts';
+import {
+  IMPORT_LINK_DAYS,
+  MAX_NAMES,
+  isImported,
+  skipReasonOf,
+  type SkipReason,
+} from '../../mail/imported-people.ts';
 import { refuseOnException } from '../route-exceptions.ts';
 import { CATCH_UP_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import { badRequest } from './admin-bodies.ts';
@@ -38,6 +44,7 @@ export interface ImportedPerson {
 /** The response of `GET /password-links`. */
 export interface ImportedPeople {
   readonly people: readonly ImportedPerson[];
+  /** The `after` of the next request; null if this was the last. */
   readonly next: number | null;
   /** The URL with which the links begin; null if browsers cannot reach this node. */
   readonly page: string | null;
@@ -101,18 +108,13 @@ function listImported(source: PeopleSource, query: z.infer<typeof PageQuery>): I
 
   const { found, next } = scanPage(query, views.lastAccountIndex, (account) => {
     const person = views.at(account);
-    if (person === null || person.origin === '') return null;
+    if (person === null || !isImported(person)) return null;
     return { name: person.name, mail: person.mail, skipped: skipReasonOf(views, person, links) };
   });
 
   const page = source.page?.() ?? null;
-  return {
-    people: found,
-    next,
-    page,
-    isEmailOn: views.mailServer !== null,
-    isSsoOn: views.provider !== null,
-  };
+  const isEmailOn = views.mailServer !== null;
+  return { people: found, next, page, isEmailOn, isSsoOn: views.provider !== null };
 }
 
 async function emailPeople(
@@ -156,7 +158,7 @@ async function emailPeople(
     people.push(outcome.kind === 'sent' ? facts : { ...facts, failure: outcome.why });
   }
 
-  const isRecorded = sent.size === 0 || (await record(parts, request, sent));
+  const isRecorded = sent.size === 0 || (await recordSent(parts, request, sent));
   if (!isRecorded)
     stopped = 'the cluster has not confirmed its record of the last emails, so they may be repeated';
   return { ...done(`Emails sent: ${sent.size}.`, { count: sent.size }), people, ...(stopped && { stopped }) };
@@ -165,22 +167,20 @@ async function emailPeople(
 const emailPerson = async ({ emailImported }: PeopleSource, person: PersonSummary) =>
   (await emailImported?.(person)) ?? ({ kind: 'unavailable', why: 'this node sends no email' } as const);
 
+/** Whether the record would still fit its setting if all these people were emailed. */
 function hasRoomFor(source: PeopleSource, names: readonly string[]): boolean {
   const views = source.views();
   const nowMs = source.wallTimeMs();
   const untilMs = nowMs + IMPORT_LINK_DAYS * DAY_MS;
 
-  const links = names
-    .flatMap((name) => views.byName(name)?.account ?? [])
-    .map(
-      (account) =>
-        [account, { credentialVersion: views.access.credentialVersionOf(account), untilMs }] as const,
-    );
-  return withEmailedLinks(views.sharedSettings, new Map(links), nowMs) !== null;
+  const links = new Map<number, EmailedLink>();
+  for (const account of names.flatMap((name) => views.byName(name)?.account ?? []))
+    links.set(account, { credentialVersion: views.access.credentialVersionOf(account), untilMs });
+  return withEmailedLinks(views.sharedSettings, links, nowMs) !== null;
 }
 
 /** Returns whether the cluster has confirmed the record. */
-async function record(
+async function recordSent(
   { source, requests }: Parts,
   request: FastifyRequest,
   sent: EmailedLinks,
@@ -190,9 +190,9 @@ async function record(
   if (value === null) return false;
 
   const names = [...sent.keys()].flatMap((account) => views.at(account)?.name ?? []);
-  const { operator, command } = emailedLinksAuditEntry(request.operator, names, {
-    name: EMAILED_LINKS,
-    value,
-  });
-  return !('code' in (await requests.submit(operator, command, request)));
+  const setting = { name: EMAILED_LINKS, value };
+  const { operator, command } = emailedLinksAuditEntry(request.operator, names, setting);
+  const result = await requests.submit(operator, command, request);
+  const hasFailed = 'code' in result;
+  return !hasFailed;
 }

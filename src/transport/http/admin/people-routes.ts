@@ -99,12 +99,10 @@ function addShortReads(app: FastifyInstance, source: PeopleSource): void {
     };
   });
   app.get('/webhooks', admits('operators'), () => ({ webhooks: source.views().webhooks }));
-  app.get('/journal', admits('operators'), () => ({
-    journal: source
-      .views()
-      .auditLog.filter((it) => !isBookkeeping(it))
-      .map(shownAuditEntry),
-  }));
+  app.get('/journal', admits('operators'), () => {
+    const entries = source.views().auditLog.filter((it) => !isBookkeeping(it));
+    return { journal: entries.map(shownAuditEntry) };
+  });
 }
 
 /** Adds the paged lists of accounts and rooms. */

@@ -1,6 +1,6 @@
 /*
- * The route behind `conclave sso only`, which changes whom single sign-on admits. It repeats the setup with
- * the other stored settings, so it needs no new rules.
+ * The route behind `conclave sso only`, which changes whom single sign-on admits. No command changes that one
+ * setting. So the route submits the whole setup (`login`) again, with the other settings as stored.
  */
 
 import type { FastifyInstance } from 'fastify';
@@ -34,6 +34,7 @@ export function addSsoOnlyRoute(
     const stored = access.storedProvider;
     if (stored === null) return send(reply, refusalOf(refused('no-such-provider', '')));
 
+    // While single sign-on is off, its settings stay stored, but `provider` is null.
     const login = provider === null ? 'off' : 'on';
     const setup = { kind: 'login', login, ...stored, days: Number(stored.days) } as const;
     return requests.handleCommand(
