@@ -1,3 +1,5 @@
-/** Joins words into an English list, such as `n1, n2 and n3`. */
-export const joinWithAnd = (words: readonly string[]): string =>
-  words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+/**
+ * Joins words as in `n1, n2 and n3`. `Intl` may differ between nodes, so the state machine must not store the
+ * result.
+ */
+export const joinWithAnd = (words: readonly string[]): string => new Intl.ListFormat('en-GB').format(words);

@@ -8,6 +8,7 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
+import { countWithNoun } from '../base/count-with-noun.ts';
 import { conclaveCommand, shellCommand, shellWord, type CommandOptions } from '../base/shell-command.ts';
 import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
@@ -318,18 +319,6 @@ export function alignTable(
   return [headings, ...rows].map(lineOf);
 }
 
-const UNITS = [
-  ['GB', 1e9],
-  ['MB', 1e6],
-  ['kB', 1e3],
-] as const;
-
-/** Formats a size, as in `12.3 MB`. */
-export function formatSize(bytes: number): string {
-  const [unit, size] = UNITS.find(([, minBytes]) => bytes >= minBytes) ?? ['bytes', 1];
-  return `${(bytes / size).toLocaleString('en', { maximumFractionDigits: 1 })} ${unit}`;
-}
-
 /** Formats a time, as in `2026-12-20 13:20:05 UTC`. */
 export function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
@@ -338,9 +327,6 @@ export function formatTime(ms: number): string {
 /** Describes the contents of a saved chat, as the end of a sentence. */
 export function describeChat({ machine, atMs }: SavedChat): string {
   const { accounts, messages } = machine.counts();
-  const counts = `${pluralize(accounts, 'account')} and ${pluralize(messages, 'message')}`;
+  const counts = `${countWithNoun(accounts, 'account')} and ${countWithNoun(messages, 'message')}`;
   return atMs === null ? counts : `${counts}, as of ${formatTime(atMs)}`;
 }
-
-export const pluralize = (count: number, noun: string): string =>
-  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;

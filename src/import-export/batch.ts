@@ -1,10 +1,6 @@
+import { formatSize } from '../base/size-text.ts';
 import { MIB } from '../base/units.ts';
-import {
-  NOT_IMPORTED_MARK,
-  sanitizeFileName,
-  fileSizeText,
-  textWithFile,
-} from '../chat/text/file-address.ts';
+import { NOT_IMPORTED_MARK, sanitizeFileName, textWithFile } from '../chat/text/file-address.ts';
 import type { ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { SortedLine } from './survey.ts';
 
@@ -233,4 +229,4 @@ function withMissingFile(text: string, file: Pick<ArchiveFile, 'name' | 'bytes'>
 }
 
 const missingFileText = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>): string =>
-  `${NOT_IMPORTED_MARK}${sanitizeFileName(name)}${bytes > 0 ? `, ${fileSizeText(bytes)}` : ''})`;
+  `${NOT_IMPORTED_MARK}${sanitizeFileName(name)}${bytes > 0 ? `, ${formatSize(bytes)}` : ''})`;

@@ -6,13 +6,13 @@
  * Content that Conclave has no place for, such as canvases, does not count as lost.
  */
 
+import { countWithNoun } from '../base/count-with-noun.ts';
 import { safeLine, visibleText } from '../chat/text/visible-text.ts';
 import { skippedMessageLines } from './access-report.ts';
 import type { Archive } from './archive.ts';
 import type { FileLeftOut, Gap } from './earlier-import.ts';
 import type { ImportResult } from './import-run.ts';
 import {
-  countWithNoun,
   describeExcesses,
   malformedRecords,
   section,

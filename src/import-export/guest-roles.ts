@@ -6,6 +6,7 @@
  * if `--as-guests` names that person, because each conversation lets the guest see more.
  */
 
+import { countWithNoun } from '../base/count-with-noun.ts';
 import { shellWord } from '../base/shell-command.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { KnownPerson } from '../chat/views/export-views.ts';
@@ -93,7 +94,7 @@ export function guestLines({ people, rooms, guests, unnamedGuests }: Plan): read
     if (access === undefined) return [];
 
     const { names, conversations } = access;
-    const others = `${conversations} new private conversation${conversations === 1 ? '' : 's'}`;
+    const others = countWithNoun(conversations, 'new private conversation');
     const places = [...names, ...(conversations > 0 ? [others] : [])];
     return `${name} ${status === 'new' ? 'becomes' : 'is'} a guest, in ${places.join(', ') || 'no room'}.`;
   });

@@ -5,6 +5,7 @@
  * ones are older than a minute, and `lost` ones are on no other node either.
  */
 
+import { countWithNoun } from '../base/count-with-noun.ts';
 import { conclaveCommand } from '../base/shell-command.ts';
 import type { FilesStatus } from './cluster-events.ts';
 
@@ -109,5 +110,4 @@ export const lastCopyWaitText = (node: string, files: number): string =>
   `${node} is unreachable, and ${LAST_COPY} of ${filesText(files)}, so its replacement waits. Start ${node}. If it is gone for good, accept the loss with "${conclaveCommand('members remove', [node])}"`;
 
 /** Formats a number of files, as in `1,203 files`. */
-export const filesText = (count: number): string =>
-  count === 1 ? '1 file' : `${count.toLocaleString('en')} files`;
+export const filesText = (count: number): string => countWithNoun(count, 'file');

@@ -5,6 +5,7 @@
  * snapshots and in the state's hash, and `bytes` estimates its memory use.
  */
 
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import {
   account,
@@ -328,7 +329,3 @@ export function suspendedWarning({ push, webhooks, login, mail }: SuspendedFeatu
     ? null
     : `was restored from a backup. In case this is a rehearsal, ${joinWithAnd(descriptions)}. To decide, run ${joinWithAnd(remedies)}`;
 }
-
-/** Joins words as in `a, b and c`. */
-const joinWithAnd = (words: readonly string[]): string =>
-  [words.slice(0, -1).join(', '), ...words.slice(-1)].filter((it) => it !== '').join(' and ');

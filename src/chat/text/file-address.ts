@@ -1,3 +1,4 @@
+import { formatSize } from '../../base/size-text.ts';
 /*
  * A message carries an attached file as an address at the end of its text. These functions write, parse and
  * rewrite such addresses, and format file names and sizes.
@@ -184,7 +185,7 @@ export function plainFileText(text: string, carrierOf?: (id: string) => number |
     const { site, file } = found;
     const where = file.isGone ? 'is gone' : `${site ?? ''}${fileLinkPath(file, carrierOf?.(file.id))}`;
     caption = found.caption;
-    described = `${caption === '' ? '' : ' '}${file.name} (${fileSizeText(file.bytes)}) ${where}${described}`;
+    described = `${caption === '' ? '' : ' '}${file.name} (${formatSize(file.bytes)}) ${where}${described}`;
   }
   return caption + described;
 }
@@ -195,23 +196,6 @@ export const shownMessage = (line: {
   readonly kind?: string;
   readonly about?: number;
 }) => (line.kind === 'edit' ? (line.about ?? line.id) : line.id);
-
-const UNITS = ['bytes', 'kB', 'MB', 'GB'] as const;
-
-/** Formats a size, such as `812 bytes`, `81 kB` or `3.4 MB`. */
-export function fileSizeText(bytes: number): string {
-  let value = bytes;
-  let unit = 0;
-  // From 999.5 on, the value would be rounded to 1000.
-  while (value >= 999.5 && unit < UNITS.length - 1) {
-    value /= 1_000;
-    unit += 1;
-  }
-
-  // Only MB and GB get a decimal, and only while the value rounds to less than 100.
-  const decimals = unit < 2 || value >= 99.5 ? 0 : 1;
-  return bytes === 1 ? '1 byte' : `${value.toFixed(decimals)} ${UNITS[unit]}`;
-}
 
 /**
  * Sanitizes a file name. Removes the path, control characters and line breaks, and shortens a long name but

@@ -7,6 +7,7 @@
 import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { dirname, join } from 'node:path';
+import { formatSize } from '../../base/size-text.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import { adoptPath, syncFolder } from '../../disk/durable-files.ts';
 import { backupFilesFolder } from '../../node/backups/backup-files.ts';
@@ -14,7 +15,7 @@ import { filesFolder } from '../../node/node-files.ts';
 import { EXIT_NO_SPACE, switchBackupPath } from '../../node/switch/switch-backup.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { localCredentials } from '../api/credentials.ts';
-import { CliError, EXIT, formatSize, printError } from '../output.ts';
+import { CliError, EXIT, printError } from '../output.ts';
 import { findNodes, saveBackup } from './backup.ts';
 
 class NoSpaceError extends CliError {}

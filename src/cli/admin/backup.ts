@@ -7,6 +7,7 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { formatSize } from '../../base/size-text.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import { parseAddress } from '../../config/address.ts';
 import { diskErrorCode, systemCode } from '../../disk/disk.ts';
@@ -14,16 +15,7 @@ import { backupFilesFolder, checkBackupFiles, lostFilesNote } from '../../node/b
 import { readBackup, resemblesBackup } from '../../node/backups/saved-chat.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { filesText } from '../../status/file-copies.ts';
-import {
-  CliError,
-  EXIT,
-  printError,
-  describeChat,
-  printLines,
-  formatSize,
-  shellPath,
-  shortPath,
-} from '../output.ts';
+import { CliError, EXIT, printError, describeChat, printLines, shellPath, shortPath } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { clusterIdOf, runningNodes, statusAt, withinCluster } from '../api/one-cluster.ts';
 import { withTooOldAsDown } from '../api/too-old.ts';

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatSize } from '../../base/size-text.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import { LAST_COPY, filesText } from '../../status/file-copies.ts';
 import { findLeader } from '../../status/verdict.ts';
@@ -16,7 +17,7 @@ import {
   uploadSpaceWarnings,
   votersAmong,
 } from '../diagnose/cluster-health.ts';
-import { formatSize, printLines } from '../output.ts';
+import { printLines } from '../output.ts';
 import { warningAboutLastCopy } from './membership-checks.ts';
 
 /** What a change is waiting for. */

@@ -7,6 +7,7 @@
 import { accessSync, closeSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatSize } from '../../base/size-text.ts';
 import { isWithin } from '../../config/folders.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import { systemCode } from '../../disk/disk.ts';
@@ -20,7 +21,7 @@ import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { configToRun } from '../node/preflight.ts';
-import { CliError, EXIT, formatSize, printError } from '../output.ts';
+import { CliError, EXIT, printError } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
 import { findNodes, saveBackup } from './backup.ts';
 import { chooseRotation, type Rotation } from './backup-choices.ts';

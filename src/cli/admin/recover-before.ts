@@ -1,9 +1,10 @@
 /* Checks the index of `conclave recover --before INDEX` against a node's log, and reports what it drops. */
 
+import { countWithNoun } from '../../base/count-with-noun.ts';
 import type { DroppedEntries } from '../../node/backups/dropped-entries.ts';
 import { readNodeFolder, type FolderEnd } from '../../node/backups/saved-chat.ts';
 import { bugSiteOf } from '../../node/bug-site.ts';
-import { CliError, pluralize } from '../output.ts';
+import { CliError } from '../output.ts';
 
 /** @throws {CliError} unless the node's data can give the state just before that entry. */
 export function assertCanStopBefore(before: number, node: string, end: FolderEnd): void {
@@ -56,7 +57,7 @@ export function describeDropped(before: number, end: FolderEnd, dropped: Dropped
   const { messages, otherCommands, unreadable } = dropped;
   const entries = before === end.index ? `entry ${before}` : `entries ${before} to ${end.index}`;
   return [
-    `Recovery drops ${entries}, with ${pluralize(messages, 'message')} and ${pluralize(otherCommands, 'other command')}.`,
+    `Recovery drops ${entries}, with ${countWithNoun(messages, 'message')} and ${countWithNoun(otherCommands, 'other command')}.`,
     ...(unreadable === 0 ? [] : [`There may be more, because ${unreadable} of the entries cannot be read.`]),
     `An entry is dropped whole, even if some of its commands were acknowledged. ${elsewhere}`,
   ];

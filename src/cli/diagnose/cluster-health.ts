@@ -5,6 +5,7 @@
  * the log.
  */
 
+import { formatSize } from '../../base/size-text.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import {
   assessCopies,
@@ -25,7 +26,6 @@ import {
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { withTooOldAsDown } from '../api/too-old.ts';
-import { formatSize } from '../output.ts';
 import { differentClusters, splitClusterAdvice } from './split-clusters.ts';
 import { compareSecrets, restartHints, secretHints } from './status-hints.ts';
 import { reportSwitch, type PendingSwitch } from './switch-report.ts';

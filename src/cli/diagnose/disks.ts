@@ -1,12 +1,12 @@
 /* The checks of `conclave doctor` on free space and uploaded files. */
 
+import { formatSize } from '../../base/size-text.ts';
 import { durationText } from '../../base/duration-text.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import { HOUR_MS, MIB } from '../../base/units.ts';
 import { filesText, lackingText } from '../../status/file-copies.ts';
 import type { DiskStatus, NodeStatus } from '../../status/node-status.ts';
-import { formatSize } from '../output.ts';
 import { groupByMessage, type Verdict } from './cluster-health.ts';
 import type { Findings } from './findings.ts';
 

@@ -7,6 +7,7 @@
  * responded. All functions are pure.
  */
 
+import { formatSize } from '../../base/size-text.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
 import { HISTORY_SHARE } from '../../chat/state/retention.ts';
@@ -14,7 +15,6 @@ import { isNear } from '../../chat/text/near-limit.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
-import { formatSize } from '../output.ts';
 
 /** `doctor` warns this many days before history runs out of space. */
 const WARN_DAYS = 56;

@@ -3,11 +3,11 @@
  * *side* is the running nodes of one of those clusters. All functions are pure.
  */
 
+import { countWithNoun } from '../../base/count-with-noun.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { findLeader } from '../../status/verdict.ts';
-import { pluralize } from '../output.ts';
 
 interface Counts extends Pick<NodeStatus, 'accounts' | 'messages'> {
   /** The node has yet to apply a part of its log, so the chat may have more. */
@@ -101,7 +101,7 @@ function sideToKeep(sides: readonly Side[]): Side | undefined {
 export function countsText(counts: Counts | null): string {
   if (counts === null) return 'an unknown number of accounts and messages';
 
-  const text = `${pluralize(counts.accounts, 'account')} and ${pluralize(counts.messages, 'message')}`;
+  const text = `${countWithNoun(counts.accounts, 'account')} and ${countWithNoun(counts.messages, 'message')}`;
   return counts.isPartial ? `at least ${text}` : text;
 }
 

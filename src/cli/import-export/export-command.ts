@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { countWithNoun } from '../../base/count-with-noun.ts';
 import { writeMattermost } from '../../import-export/mattermost-writer.ts';
-import { countWithNoun, truncatedList } from '../../import-export/report.ts';
+import { truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
 import { raiseForViews } from '../../node/backups/saved-views.ts';
 import { THIS_RELEASE } from '../../node/release.ts';

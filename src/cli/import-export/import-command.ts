@@ -8,6 +8,7 @@
  * origin is the ID that a chat or conversation had in its export.
  */
 
+import { countWithNoun } from '../../base/count-with-noun.ts';
 import { conclaveCommand } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
@@ -30,7 +31,6 @@ import {
 } from '../../import-export/lost-rights.ts';
 import { findNewMembers } from '../../import-export/new-members.ts';
 import {
-  countWithNoun,
   findExcesses,
   lossSections,
   dryRunReport,

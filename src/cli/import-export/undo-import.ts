@@ -5,9 +5,10 @@
 
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { countWithNoun } from '../../base/count-with-noun.ts';
 import { workspaceOf } from '../../chat/state/origins.ts';
 import { withEarlierOrigin } from '../../import-export/earlier-import.ts';
-import { countWithNoun, section, truncatedList, type CommandFormatter } from '../../import-export/report.ts';
+import { section, truncatedList, type CommandFormatter } from '../../import-export/report.ts';
 import { openArchive } from '../../import-export/survey.ts';
 import type { ImportFacts, KnownRoom } from '../../chat/views/export-views.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';

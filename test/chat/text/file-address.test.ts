@@ -4,12 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { formatSize } from '../../../src/base/size-text.ts';
 import {
   withAbsoluteFileAddress,
   parseFileText,
   sanitizeFileName,
   plainFileText,
-  fileSizeText,
   textWithFile,
 } from '../../../src/chat/text/file-address.ts';
 
@@ -84,6 +84,6 @@ it.each([
   [999_700, '1.0 MB'],
   [3_400_000, '3.4 MB'],
   [120_000_000, '120 MB'],
-])('fileSizeText formats %d as %s', (bytes, expected) => {
-  expect(fileSizeText(bytes)).toBe(expected);
+])('formatSize formats %d as %s', (bytes, expected) => {
+  expect(formatSize(bytes)).toBe(expected);
 });

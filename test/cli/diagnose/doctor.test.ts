@@ -169,7 +169,7 @@ describe('conclave doctor', () => {
   it('predicts when a disk will be full', () => {
     const disk = { freeBytes: 6 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 2 * GB, inMs: DAY_MS } };
     expect(toDo({ disk })).toEqual([
-      'n1: the disk has 6 GB free, 2 GB less than 24 hours ago. It will be full in about 3 days. Free up space, or use a larger disk',
+      'n1: the disk has 6.0 GB free, 2.0 GB less than 24 hours ago. It will be full in about 3 days. Free up space, or use a larger disk',
     ]);
   });
 
@@ -186,7 +186,7 @@ describe('conclave doctor', () => {
     expect(toDo({ disk })).toEqual([]);
     // A node needs 1 GB, and room for two snapshots.
     expect(toDo({ disk, snapshot: { index: 1, bytes: GB, at: null } })).toEqual([
-      'n1: the disk has 2 GB free, but needs 3 GB. Free up space',
+      'n1: the disk has 2.0 GB free, but needs 3.0 GB. Free up space',
     ]);
   });
 
@@ -210,7 +210,7 @@ describe('conclave doctor', () => {
     const findings = runDoctor({ answers });
     expect(findings.toDo).toEqual([]);
     expect(report(findings, answers, noColours).split('\n').at(-1)).toBe(
-      'Each node stores 1,200 files (3 GB). The limit allows 7 GB more.',
+      'Each node stores 1,200 files (3.0 GB). The limit allows 7.0 GB more.',
     );
 
     // Files may exceed their limit by an eighth, so 11.25 − 3 = 8.25 GB more can arrive. The disk has room
@@ -219,7 +219,7 @@ describe('conclave doctor', () => {
     const toSetUpWith = (ofN1: NodeStatus['disk']): readonly string[] =>
       toSetUp({ answers: answers.with(0, up('n1', { ...HEALTHY, disk: ofN1, files: storedFiles })) });
     expect(toSetUpWith(disk)).toEqual([
-      'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
+      'n1: the disk has 5.0 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
     ]);
 
     // Here the limit that fits would be below the 3 GB that are stored.

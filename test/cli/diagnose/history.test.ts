@@ -52,7 +52,7 @@ describe('status lines about message history', () => {
   it('show only the size if all history is kept', () => {
     // The space is `linesLeft`, rounded. The chat uses 90 of its 360 MiB.
     expect(historySize(statusesWith({}))).toEqual([
-      'History: 412,345 lines, space for about 460,000 more; memory limit 25 % used; history file 80 MB (not shown by du)',
+      'History: 412,345 lines, space for about 460,000 more; memory limit 25 % used; history file 80.0 MB (not shown by du)',
     ]);
     expect([...historyRetention(statusesWith({})), ...historyFull(statusesWith({}))]).toEqual([]);
   });

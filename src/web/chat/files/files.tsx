@@ -6,6 +6,7 @@
 
 import { createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { scaleSize } from '../../../base/size-text.ts';
 import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -166,26 +167,15 @@ function FileCard({ file, note = '', children }: FileCardProps): JSX.Element {
 
 const UNITS = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 
-/**
- * Formats a size as `812 bytes`, `81 kB` or `3.4 MB`. The thresholds 999.5 and 99.5 keep the rounded number
- * within three digits.
- */
+/** Formats a size in the reader's locale, as in `81 kB` or `3,4 MB`. */
 export function sizeText(bytes: number): string {
-  let value = bytes;
-  let power = 0;
-  while (value >= 999.5 && power < UNITS.length - 1) {
-    value /= 1_000;
-    power += 1;
-  }
-
-  // Only megabytes and gigabytes get a decimal.
-  const digits = power < 2 || value >= 99.5 ? 0 : 1;
+  const { value, power, decimals } = scaleSize(bytes);
   return new Intl.NumberFormat(locale, {
     style: 'unit',
     unit: UNITS[power],
     unitDisplay: power === 0 ? 'long' : 'short',
-    minimumFractionDigits: digits,
-    maximumFractionDigits: digits,
+    minimumFractionDigits: decimals,
+    maximumFractionDigits: decimals,
   }).format(value);
 }
 
