@@ -27,7 +27,12 @@ export type RenewalStep = 'none' | 'check-login' | 'take-new-id';
 export class IdRenewal {
   readonly #isEnabled: boolean;
   readonly #outbox: Outbox;
-  /** Whether this run has made the ID, and has not used it for anything but one unanswered sign-in. */
+  /**
+   * Whether the ID is too new to have been copied, so that a sign-in may use it. In order of time:
+   * 1. It is fresh if this run has made it, at a start without a saved state or later (`onNewId`).
+   * 2. It stays fresh only if a sign-in is waiting when the client can first send (`onReady`).
+   * 3. It stops being fresh when that sign-in ends, even with a refusal (`onLoginSettled`).
+   */
   #isFresh: boolean;
   /** The sign-in for which the login has been checked on this connection. */
   #checkedFor: WaitingCommand | undefined;
@@ -49,23 +54,23 @@ export class IdRenewal {
     return signIn === this.#checkedFor ? 'none' : 'check-login';
   }
 
-  /** Called whenever the client may send. An ID with no sign-in waiting may be copied before one comes. */
+  onNewId(): void {
+    this.#isFresh = true;
+  }
+
+  /** Called whenever the client may send. */
   onReady(): void {
-    if (this.#outbox.nextNumber === 1 && this.#nextSignIn === undefined) this.#isFresh = false;
+    const hasSentNothing = this.#outbox.nextNumber === 1;
+    if (hasSentNothing && this.#nextSignIn === undefined) this.#isFresh = false;
+  }
+
+  onLoginSettled(): void {
+    this.#isFresh = false;
   }
 
   /** Called at the reply to `LOGIN_CHECK`. */
   onLoginChecked(): void {
     this.#checkedFor = this.#outbox.waiting[0];
-  }
-
-  /** Called at the end of a sign-in. After a refused one, the ID may lie around for long too. */
-  onLoginSettled(): void {
-    this.#isFresh = false;
-  }
-
-  onNewId(): void {
-    this.#isFresh = true;
   }
 
   onConnectionLost(): void {
