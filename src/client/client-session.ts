@@ -101,11 +101,9 @@ export class ClientSession {
     this.#outbox = new Outbox(options.maxWaiting);
     this.#renewal = new IdRenewal(options, this.#outbox);
     this.#shown = new ShownMessages(
-      options.saved?.shown ?? [],
-      options.saved?.login ?? null,
+      options.saved ?? { shown: [], login: null },
       // With this callback, a message counts as read only after `markRead`.
-      options.acknowledge === 'when-read' ? (ids) => emit({ kind: 'withdrawn', ids }) : null,
-      options.saved?.device === true,
+      options.acknowledge === 'when-read' ? (ids) => emit({ kind: 'withdrawn', ids }) : undefined,
     );
     if (options.saved !== null) this.#outbox.restore(options.saved);
     if (this.#outbox.isChangingLogin) this.#shown.loginBecomesUncertain();
@@ -395,7 +393,7 @@ export class ClientSession {
       !this.#outbox.isAcknowledging;
     if (acknowledgeFirst || this.#acknowledgementIsDue(nowMs)) {
       if (acknowledgeFirst) this.#acknowledgedBefore = first;
-      const acknowledgement = this.#shown.acknowledgement();
+      const acknowledgement = this.#shown.queue.next();
       if (acknowledgement !== null) return this.#outbox.numberAcknowledgement(acknowledgement);
     }
     return undefined;
@@ -427,17 +425,17 @@ export class ClientSession {
   }
 
   #acknowledgementIsDue(nowMs: number): boolean {
-    const { waitingSinceMs, unacknowledged, isUrgent } = this.#shown;
+    const { waitingSinceMs, readCount, isUrgent } = this.#shown.queue.status;
     if (waitingSinceMs === null || this.#outbox.isAcknowledging) return false;
 
     const { ackAfterMessages, ackAfterRoomLines = defaultLimits.ackAfterRoomLines } = this.#options;
     const maxUnacknowledged = isUrgent ? ackAfterMessages : ackAfterRoomLines;
-    return unacknowledged >= maxUnacknowledged || nowMs >= this.#acknowledgeAtMs;
+    return readCount >= maxUnacknowledged || nowMs >= this.#acknowledgeAtMs;
   }
 
   /** When an acknowledgement is due without further messages. Lines of rooms wait for any length of time. */
   get #acknowledgeAtMs(): number {
-    const { waitingSinceMs, isUrgent } = this.#shown;
+    const { waitingSinceMs, isUrgent } = this.#shown.queue.status;
     return waitingSinceMs !== null && isUrgent ? waitingSinceMs + this.#options.ackAfterMs : Infinity;
   }
 
@@ -464,8 +462,9 @@ export class ClientSession {
     if (command.purpose.kind === 'acknowledge') {
       const acknowledgement = command.purpose.what;
       const reply = command.doubt === 'possible' ? 'stored' : 'fresh';
+      // A refused acknowledgement is not repeated, and its IDs are kept.
       if (code === 'ok') this.#shown.acknowledged(acknowledgement, nowMs, reply);
-      else this.#shown.notAcknowledged(acknowledgement, nowMs);
+      else this.#shown.queue.remove(acknowledgement.covers, nowMs);
       return NO_ACTION;
     }
 

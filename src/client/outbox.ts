@@ -9,7 +9,7 @@
  */
 
 import { idOfName } from '../chat/text/account-ids.ts';
-import type { Acknowledgement } from './shown-messages.ts';
+import type { Acknowledgement } from './acknowledgement-queue.ts';
 import { lookupFor } from './pending-edit.ts';
 import type { SavedState } from './saved-state.ts';
 
