@@ -57,8 +57,9 @@ export const wholeWords = ({ source }: Pick<RegExp, 'source'>): RegExp =>
 export const withoutAccents = (text: string): string =>
   text.replaceAll(/[À-ÿ]/g, (letter) => letter.normalize('NFD').charAt(0));
 
-/** Replaces words with as many signs that no pattern matches. */
-export const blank = (words: string): string => '¤'.repeat(words.length);
+/** Stands for a character that must not be read. No pattern of a time matches it. */
+export const BLANK = '¤';
+export const blank = (words: string): string => BLANK.repeat(words.length);
 
 /** Returns the pieces of a text in their order. They do not overlap. */
 export function piecesIn(text: string, grammar: Grammar, now: Date): readonly Piece[] {

@@ -2,6 +2,10 @@
  * Reads the time in a sentence such as "call Bob tomorrow at 3pm". It never guesses. The sentence must have
  * one phrase about time, which is understood in full, has one meaning, and lies in the future.
  *
+ * `piecesIn` finds the pieces "tomorrow" and "at 3pm". The `Meaning` of each has only the fields that its
+ * words state, here `date` and `clock`. `phraseIn` merges them, `doubts.ts` checks the words around them, and
+ * `timeOf` turns the merged meaning into a time.
+ *
  * Each language's file is the entry point of a script, which `load-time-reader.ts` loads. So nothing in this
  * folder may import the page's state or texts.
  */
@@ -9,7 +13,7 @@
 import { WEEKDAYS, type Weekday } from '../../../../chat/text/later.ts';
 import { daysSinceMonday, inDays } from '../../model/times.ts';
 import { isDoubtful, suggestsOtherHour } from './doubts.ts';
-import { blank, piecesIn, withoutAccents, type Grammar, type Meaning, type Piece } from './pieces.ts';
+import { BLANK, blank, piecesIn, withoutAccents, type Grammar, type Meaning, type Piece } from './pieces.ts';
 
 export type TypedTime =
   | { readonly kind: 'once'; readonly due: Date }
@@ -29,16 +33,21 @@ export type TimeReader = (sentence: string, now: Date) => FoundTime | null;
 export const MAX_SENTENCE_LENGTH = 1_000;
 /** The hour of a day without a time, as in Slack. */
 const DEFAULT_HOUR = 9;
+/** The first and the last hour of each part of the day. */
 const HOURS_OF = { morning: [1, 11], afternoon: [12, 20], evening: [17, 23], tonight: [17, 23] } as const;
 
-/** Quotes, code, links, rooms and mentions are never read as a time. */
+/** Quotes, code, links, rooms and mentions are never read as a time. They are overwritten with `BLANK`. */
 const LITERAL = /"[^"]*"|[“„][^“”„]*[“”]|«[^«»]*»|`[^`]*`|https?:\S+|#\S+|@[a-z]\S*/gi;
 /** Inside a sentence, a time needs one of these words. "Send Friday notes to Ann" has none. */
 const INTRODUCED =
   /^(?:at|on|in|every|tomorrow|um|am|jeden|\w*morgen|heute|a|en|el|dentro|cada|todos|manana|hoy|dans|le|demain|chaque|tous)\b/i;
 /** A bare number that other words follow may count them, as in "look at 10 bugs". */
 const BARE_NUMBER = /^\D+\d\d?$/;
-const END_OF_PHRASE = /^(?:[,.:;!]|\s*$| ¤| (?:to|that|about|an|daran|que|de|para)\b| d')/i;
+/** What ends a time for certain: punctuation, the end, a literal, or a word that begins the note. */
+const END_OF_PHRASE = new RegExp(
+  String.raw`^(?:[,.:;!]|\s*$| ${BLANK}| (?:to|that|about|an|daran|que|de|para)\b| d')`,
+  'i',
+);
 
 /** Returns a reader that tries these languages in turn. */
 export const timeReader =
@@ -84,9 +93,12 @@ function phraseIn(text: string, grammar: Grammar, now: Date): Piece | null {
   return meaning.clock !== undefined && BARE_NUMBER.test(words) ? null : first;
 }
 
+/** Returns null if the meaning is ambiguous, contradicts itself, or lies in the past. */
 function timeOf(meaning: Meaning, grammar: Grammar, now: Date): TypedTime | null {
   const { instant, date, weekday, repeat, clock, part } = meaning;
   const once = (due: Date): TypedTime | null => (due > now ? { kind: 'once', due } : null);
+
+  // A delay, such as "in 20 minutes", must stand alone.
   if (instant !== undefined) return Object.keys(meaning).length === 1 ? once(instant) : null;
 
   const hour = hourOf(meaning, grammar);
