@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { programFile } from '../../src/config/folders.ts';
+import { LANGUAGES } from '../../src/web/chat/i18n/say.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const MAX_BYTES = 220_000;
@@ -46,7 +47,7 @@ async function sizeOfPage() {
 async function sizeOfTexts() {
   const { files } = JSON.parse(builtFile('/site.json')) as { files: string[] };
   const languages = files.filter((address) => /"too-many-rooms":"/.test(builtFile(address)));
-  expect(languages).toHaveLength(4);
+  expect(languages).toHaveLength(Object.keys(LANGUAGES).length);
 
   const downloads = await Promise.all(languages.map((address) => download(address)));
   return Math.max(...downloads.map(({ size }) => size));

@@ -2,19 +2,13 @@
 
 import { expect, test } from 'vitest';
 import { MAIL_TEXTS, fillPlaceholders, languageFor } from '../../../src/transport/mail/mail-texts.ts';
-import { texts as de } from '../../../src/web/chat/i18n/de.ts';
-import { texts as en } from '../../../src/web/chat/i18n/en.ts';
-import { texts as es } from '../../../src/web/chat/i18n/es.ts';
-import { texts as fr } from '../../../src/web/chat/i18n/fr.ts';
-import { LANGUAGES } from '../../../src/web/chat/i18n/say.ts';
+import { LANGUAGES, type Language } from '../../../src/web/chat/i18n/say.ts';
 
-const PAGE_TEXTS = { en, de, fr, es };
-
-test('has every language of the chat page, and quotes its sign-in button exactly', () => {
+test('has every language of the chat page, and quotes its sign-in button exactly', async () => {
   expect(Object.keys(MAIL_TEXTS).toSorted()).toEqual(Object.keys(LANGUAGES).toSorted());
-  for (const code of Object.keys(PAGE_TEXTS) as (keyof typeof PAGE_TEXTS)[]) {
-    const button = PAGE_TEXTS[code].signInWith.replace('{name}', '{company}');
-    expect(MAIL_TEXTS[code].ssoText).toContain(button);
+  for (const [code, { ssoText }] of Object.entries(MAIL_TEXTS)) {
+    const { texts } = (await import(`../../../src/web/chat/i18n/${code}.ts`)) as Language;
+    expect(ssoText).toContain(texts.signInWith.replace('{name}', '{company}'));
   }
 });
 

@@ -12,13 +12,15 @@ import { invalidReply } from '../../../../src/chat/protocol/replies.ts';
 import { REFUSALS, refusalText } from '../../../../src/chat/text/refusals.ts';
 import { refusalSentence } from '../../../../src/web/chat/model/conversation.ts';
 import { roomEventText } from '../../../../src/web/chat/i18n/room-events.ts';
-import * as de from '../../../../src/web/chat/i18n/de.ts';
 import { answers as englishAnswers, texts as english } from '../../../../src/web/chat/i18n/en.ts';
-import * as es from '../../../../src/web/chat/i18n/es.ts';
-import * as fr from '../../../../src/web/chat/i18n/fr.ts';
-import { formatList, say } from '../../../../src/web/chat/i18n/say.ts';
+import { LANGUAGES, formatList, say, type Language } from '../../../../src/web/chat/i18n/say.ts';
 
-const LANGUAGES = { de, es, fr };
+const PAGE_FOLDER = join(import.meta.dirname, '../../../../src/web/chat');
+const TRANSLATIONS = await Promise.all(
+  Object.keys(LANGUAGES)
+    .filter((code) => code !== 'en')
+    .map(async (code) => [code, (await import(join(PAGE_FOLDER, `i18n/${code}.ts`))) as Language] as const),
+);
 
 /**
  * The sorted names of a text's placeholders. `n` is left out, because it selects the plural form and need not
@@ -29,7 +31,7 @@ const placeholdersOf = (text: string): readonly string[] =>
     .filter((name) => name !== 'n')
     .sort();
 
-it.each(Object.entries(LANGUAGES))(
+it.each(TRANSLATIONS)(
   'each translated text has the same placeholders as the English one (%s)',
   (_, language) => {
     for (const [name, text] of Object.entries(language.texts)) {
@@ -41,7 +43,6 @@ it.each(Object.entries(LANGUAGES))(
   },
 );
 
-const PAGE_FOLDER = join(import.meta.dirname, '../../../../src/web/chat');
 const source = readdirSync(PAGE_FOLDER, { recursive: true, encoding: 'utf8' })
   .filter((name) => /\.tsx?$/.test(name))
   .map((name) => readFileSync(join(PAGE_FOLDER, name), 'utf8'))
@@ -51,7 +52,7 @@ const inlineTexts = new Set(
   Array.from(source.matchAll(/\bsay\(\s*(['"])([A-Z].*?)\1/g), ([, , text = '']) => text),
 );
 
-describe.each(Object.entries(LANGUAGES))('inline texts (%s)', (code, { texts }) => {
+describe.each(TRANSLATIONS)('inline texts (%s)', (code, { texts }) => {
   it('have no translation that the page no longer uses', () => {
     const translated = Object.keys(texts).filter((name) => /^[A-Z]/.test(name));
     expect(translated.filter((text) => !inlineTexts.has(text))).toEqual([]);
@@ -65,19 +66,16 @@ describe.each(Object.entries(LANGUAGES))('inline texts (%s)', (code, { texts }) 
   });
 });
 
-it.each(Object.entries(LANGUAGES))(
-  'each plural text has every form that the language needs (%s)',
-  (code, language) => {
-    const rules = new Intl.PluralRules(code);
-    // The plural forms, such as "one" and "other", that the numbers from 0 to 1,000 select.
-    const needed = new Set(Array.from({ length: 1_001 }, (_, n) => rules.select(n)));
-    for (const text of Object.values(language.texts))
-      if (typeof text !== 'string')
-        expect(Object.keys(text ?? {})).toEqual(expect.arrayContaining([...needed]));
-  },
-);
+it.each(TRANSLATIONS)('each plural text has every form that the language needs (%s)', (code, language) => {
+  const rules = new Intl.PluralRules(code);
+  // The plural forms, such as "one" and "other", that the numbers from 0 to 1,000 select.
+  const needed = new Set(Array.from({ length: 1_001 }, (_, n) => rules.select(n)));
+  for (const text of Object.values(language.texts))
+    if (typeof text !== 'string')
+      expect(Object.keys(text ?? {})).toEqual(expect.arrayContaining([...needed]));
+});
 
-it.each(Object.entries(LANGUAGES))(
+it.each(TRANSLATIONS)(
   'each translated refusal has the same placeholders as the English one (%s)',
   (_, { answers: translated }) => {
     for (const [reason, text] of Object.entries(englishAnswers))

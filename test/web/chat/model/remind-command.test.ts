@@ -1,8 +1,10 @@
+import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import * as de from '../../../../src/web/chat/later/typed-time/de.ts';
 import * as en from '../../../../src/web/chat/later/typed-time/en.ts';
 import * as es from '../../../../src/web/chat/later/typed-time/es.ts';
+import * as fallback from '../../../../src/web/chat/later/typed-time/fallback.ts';
 import * as fr from '../../../../src/web/chat/later/typed-time/fr.ts';
 import { MAX_SENTENCE_LENGTH } from '../../../../src/web/chat/later/typed-time/read-time.ts';
 import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -56,6 +58,39 @@ describe.each(['en', 'de', 'es', 'fr'] as const)('/remind on a page in %s', (lan
     );
     const unclear = UNCLEAR[typedIn].filter((words) => propose(words, READERS[language]).time !== null);
     expect([...clear, ...unclear]).toEqual([]);
+  });
+});
+
+describe('/remind on a page in a language without a reader', () => {
+  it('is built with the fallback, and the other languages with their own readers', async () => {
+    const root = join(import.meta.dirname, '../../../..');
+    const { timeReaderFor } = (await import(join(root, 'bin/build/web.js'))) as {
+      timeReaderFor: (code: string) => string;
+    };
+    for (const [code, reader] of Object.entries({ ...READERS, xx: fallback }))
+      expect(await import(join(root, timeReaderFor(code))), code).toBe(reader);
+  });
+
+  it.each([
+    ['me to call Bob tomorrow at 3pm', 'Jan 7 15:00'],
+    ['chiamare Bob in 20 minutes', 'Jan 6 10:36'],
+    ['me every weekday at 9:30 standup', 'weekdays 09:30'],
+  ])('"%s" preselects %s', (words, time) => {
+    expect(propose(words, fallback).time).toBe(protocolTime(time));
+  });
+
+  it.each([
+    'domani alle 9',
+    'chiamare Bob domani alle 15:00',
+    'chiamare Bob venerdì 3pm',
+    'chiamare Bob tomorrow alle tre',
+    'in 2 h e mezza chiamare Bob',
+    '15 april om drie uur bellen',
+    'jutro o 15:00',
+    'kal at 3pm',
+    '明日 15:00',
+  ])('"%s" preselects nothing', (words) => {
+    expect(propose(words, fallback).time).toBeNull();
   });
 });
 
