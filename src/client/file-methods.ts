@@ -1,7 +1,6 @@
 /*
  * The client library's methods for files. A file is first uploaded to a node over HTTP, which returns an
- * upload ID. A protocol command then attaches that ID to a message. Failed transfers are retried, at the next
- * node if this one dies. For a node that goes silent, see stalled-transfers.ts.
+ * upload ID. A protocol command then attaches that ID to a message. file-transfer.ts has the retries.
  */
 
 import { createHmac } from 'node:crypto';
@@ -9,12 +8,12 @@ import { constants, createReadStream } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { arrayBuffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describeValue } from '../base/arguments.ts';
 import { fileLinkPath } from '../chat/text/file-address.ts';
 import { fileSignatureQuery, readFileKey, type Hmac } from '../chat/text/file-signature.ts';
 import type { ClientReply } from './client-types.ts';
-import { describeConnectionError, kindOfError } from './connection-errors.ts';
+import { httpRequest, isBrokenConnection, transfer } from './file-transfer.ts';
+import { requestLine, type RequestLine } from './request-lines.ts';
 import {
   ClientError,
   assertConversation,
@@ -24,29 +23,19 @@ import {
   readSent,
   type CommandSender,
   type CommandOptions,
-  type ClientErrorCode,
 } from './requests.ts';
 import type { FileClient, FileContent } from './messages.ts';
-import { STALL_MS, withSpare, type Attempt, type Chunks } from './stalled-transfers.ts';
+import type { Chunks } from './stalled-transfers.ts';
 
 const MAX_FILES = 10;
 /** As long as a real ID, for checking the length of a command. */
 const SAMPLE_UPLOAD_ID = '0'.repeat(32);
 const CHUNK_BYTES = 64 * 1_024;
-const MAX_ATTEMPTS = 5;
-const RETRY_DELAY_MS = 1_000;
 /**
  * An upload stops after this many broken connections. The file itself may be crashing the nodes, and must not
  * take down all of them.
  */
 const MAX_BROKEN_CONNECTIONS = 2;
-/** A transfer stops after this many TLS errors. One may be a single node's, but waiting cures none. */
-const MAX_TLS_ERRORS = 2;
-const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
-  404: 'NOT_FOUND',
-  413: 'REFUSED',
-  507: 'FULL',
-};
 
 /**
  * A file to upload. `body` returns the bytes from the start on every call, because an upload may have to
@@ -59,59 +48,14 @@ interface UploadSource {
   readonly body: (signal: AbortSignal) => Chunks;
 }
 
-export function fileMethods({
-  runCommand,
-  assertCommand,
-  escapeField,
-  connectionCount,
-}: CommandSender): FileClient {
-  /** Requests an upload URL from the connected node, for a file of this size. */
-  const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
-    const { text } = await runCommand(`upload|${bytes}`, options);
-    if (URL.canParse(text)) return new URL(text);
-    throw new ClientError('REFUSED', 'The cluster returned no upload address.');
-  };
-
-  /** Runs `work` with an upload URL for this size, and again with a new one if it fails or stalls. */
-  const transfer = <Value>(
-    bytes: number,
-    options: CommandOptions,
-    work: (url: URL, attempt: Attempt) => Promise<Value>,
-  ): Promise<Value> => {
-    const connectionOf = (url: URL): string => `${url.origin} ${connectionCount?.()}`;
-
-    // The command also makes an idle client notice a silent node, long before its next ping.
-    const hasLeft = async (connection: string): Promise<boolean> => {
-      try {
-        return connectionOf(await requestUploadUrl(0, { signal: options.signal })) !== connection;
-      } catch (error) {
-        if (error instanceof ClientError && error.code === 'CLOSED') throw error;
-        return false;
-      }
-    };
-
-    const run = (signal: CommandOptions['signal'], stallMs: number): Promise<Value> => {
-      let previousConnection: string | null = null;
-
-      return withRetries({ signal }, async () => {
-        // Request a new URL for each attempt, because the client may have moved to another node.
-        const url = await requestUploadUrl(bytes, options);
-        const connection = connectionOf(url);
-        if (connection === previousConnection) await sleep(RETRY_DELAY_MS);
-        previousConnection = connection;
-
-        const hasMoved = (): Promise<boolean> => hasLeft(connection);
-        return withSpare((attempt) => work(url, attempt), { signal, stallMs, hasMoved, runSpare: run });
-      });
-    };
-    return run(options.signal, STALL_MS);
-  };
+export function fileMethods(sender: CommandSender): FileClient {
+  const { runCommand, assertCommand, escapeField } = sender;
 
   /** Resolves with the ID of the upload. */
   const upload = async (source: UploadSource, options: CommandOptions): Promise<string> => {
     let brokenConnections = 0;
 
-    return transfer(source.size, options, async (url, { signal, track }) => {
+    return transfer({ sender, bytes: source.size, options }, async (url, { signal, track }) => {
       url.searchParams.set('name', source.name);
       try {
         const response = await httpRequest(url, {
@@ -136,7 +80,7 @@ export function fileMethods({
    */
   const runWithUploads = async (
     files: readonly (string | FileContent)[],
-    lineFor: (ids: string) => string,
+    lineFor: (ids: string) => RequestLine,
     options: CommandOptions,
   ): Promise<ClientReply> => {
     assertCommand?.(lineFor(files.map(() => SAMPLE_UPLOAD_ID).join()), options);
@@ -155,9 +99,11 @@ export function fileMethods({
       if (replyTo !== undefined) assertMessageRef(replyTo);
       const escapedCaption = caption === '' ? '' : escapeField(caption);
 
-      // `answer` is the protocol's command for a reply with a file.
-      const prefix = replyTo === undefined ? `file|${to}` : `answer|${messageIdOf(replyTo)}`;
-      return readSent(await runWithUploads([file], (id) => `${prefix}|${id}|${escapedCaption}`, options));
+      const lineFor = (id: string): RequestLine =>
+        replyTo === undefined
+          ? requestLine('file', to, id, escapedCaption)
+          : requestLine('answer', messageIdOf(replyTo), id, escapedCaption);
+      return readSent(await runWithUploads([file], lineFor, options));
     },
     async sendFiles(to, files, { caption = '', replyTo, inThread = false, ...options } = {}) {
       assertConversation(to);
@@ -170,11 +116,11 @@ export function fileMethods({
       const replyKind = inThread ? 'comment' : 'reply';
       const target = replyTo === undefined ? to : `${replyKind}=${messageIdOf(replyTo)}`;
       return readSent(
-        await runWithUploads(files, (ids) => `files|${target}|${ids}|${escapedCaption}`, options),
+        await runWithUploads(files, (ids) => requestLine('files', target, ids, escapedCaption), options),
       );
     },
     async setPicture(file, options = {}) {
-      await runWithUploads(file === null ? [] : [file], (id) => `picture|${id}`, options);
+      await runWithUploads(file === null ? [] : [file], (id) => requestLine('picture', id), options);
     },
     async readFile(file, options = {}) {
       if (typeof file?.id !== 'string')
@@ -182,8 +128,8 @@ export function fileMethods({
       const path = fileLinkPath(file, file.message);
 
       // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
-      return transfer(0, options, async (uploadUrl, { signal, track }) => {
-        const key = readFileKey((await runCommand('file-key', options)).lines);
+      return transfer({ sender, bytes: 0, options }, async (uploadUrl, { signal, track }) => {
+        const key = readFileKey((await runCommand(requestLine('file-key'), options)).lines);
         const url = new URL(path, uploadUrl);
         if (key !== null) url.search += `${url.search && '&'}${fileSignatureQuery(key, file.id, hmacOf)}`;
 
@@ -195,15 +141,6 @@ export function fileMethods({
 }
 
 const hmacOf: Hmac = (key, text) => createHmac('sha256', key).update(text).digest('hex');
-
-/** `fetch` rejects with a `TypeError` whose cause is the error of the connection. */
-const connectionErrorOf = (error: unknown): NodeJS.ErrnoException | null =>
-  error instanceof TypeError ? ((error.cause ?? error) as NodeJS.ErrnoException) : null;
-
-function isBrokenConnection(error: unknown): boolean {
-  const failure = connectionErrorOf(error);
-  return failure !== null && kindOfError(failure) === 'broken';
-}
 
 const brokenUploadText = (name: string): string =>
   `The connection broke ${MAX_BROKEN_CONNECTIONS} times during the upload of ${name}. Check the network and the nodes before you retry.`;
@@ -245,55 +182,4 @@ function* chunksOf(content: ArrayBufferView | ArrayBuffer): Iterable<Uint8Array>
 /** Opens the file at the first read, and closes it at the latest when the signal aborts. */
 async function* readChunks(path: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
   yield* createReadStream(path, { signal });
-}
-
-/** A failed TLS connection to a node. Callers get it as a `ClientError`. */
-class TlsError extends Error {}
-
-/**
- * Sends an HTTP request to a node. Rejects with a `ClientError` if no other node would accept it either, and
- * with another error if a retry may help.
- */
-async function httpRequest(url: URL, request: object): Promise<Response> {
-  const explainTlsError = (cause: unknown): never => {
-    const failure = connectionErrorOf(cause);
-    if (failure === null || kindOfError(failure) !== 'tls') throw cause;
-    throw new TlsError(`Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`, { cause });
-  };
-
-  const response = await fetch(url, request).catch(explainTlsError);
-  if (response.ok) return response;
-
-  const body = (await response.json().catch(() => ({}))) as { readonly message?: string };
-  const { message = `The node answered with status ${response.status}.` } = body;
-  const code = ERROR_CODE_BY_STATUS[response.status];
-  if (code !== undefined) throw new ClientError(code, message);
-  throw new Error(message);
-}
-
-/**
- * Retries a transfer, so that the next node takes over if one dies. A `ClientError` is final, and is not
- * retried.
- */
-async function withRetries<Value>({ signal }: CommandOptions, work: () => Promise<Value>): Promise<Value> {
-  let tlsErrors = 0;
-  for (let tries = 1; ; tries++) {
-    try {
-      return await work();
-    } catch (cause) {
-      if (cause instanceof ClientError) throw cause;
-
-      if (cause instanceof TlsError) {
-        tlsErrors += 1;
-        if (tlsErrors === MAX_TLS_ERRORS)
-          throw new ClientError('NOT_DONE', cause.message, { cause: cause.cause });
-      }
-
-      if (tries === MAX_ATTEMPTS || signal?.aborted === true) {
-        const failure = connectionErrorOf(cause);
-        const why = failure === null ? (cause as Error).message : describeConnectionError(failure);
-        throw new ClientError('NOT_DONE', `The file was not transferred: ${why}`, { cause });
-      }
-    }
-  }
 }
