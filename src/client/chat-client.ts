@@ -12,6 +12,7 @@ import type { AbortSignalLike } from '../base/arguments.ts';
 import { idOfName } from '../chat/text/account-ids.ts';
 import { defaultLimits, type ClientEvent, type ClientReply, type ClientStatus } from './client-types.ts';
 import { ClientShell, type ClientPlatform, type CloseOutcome, type ShellOptions } from './client-shell.ts';
+import { requestLine } from './request-lines.ts';
 import {
   ClientError,
   accountId,
@@ -269,7 +270,7 @@ export class ChatShell implements AccountClient {
   async createAccount(name: string, password = '', options: CommandOptions = {}): Promise<Account> {
     assertAccount('name', name);
     assertText('password', password);
-    await this.#run(password === '' ? `1|${name}` : `1|${name}|${password}`, options);
+    await this.#run(requestLine('create-account', name, password || undefined), options);
     return { name: name.trim(), id: idOfName(name.trim()) };
   }
 
@@ -277,7 +278,7 @@ export class ChatShell implements AccountClient {
     assertAccount('account', account);
     assertText('password', password);
     const id = accountId(account.trim());
-    return readLogin(await this.#run(password === '' ? `0|${id}` : `0|${id}|${password}`, options), id);
+    return readLogin(await this.#run(requestLine('log-in', id, password || undefined), options), id);
   }
 
   send(line: string): Promise<ClientReply>;
@@ -287,7 +288,7 @@ export class ChatShell implements AccountClient {
     if (args.length === 1) return this.command(to);
     assertAccount('to', to);
     assertText('text', text);
-    return readSent(await this.#run(`3|${to}|${this.#escape(text ?? '')}`, options));
+    return readSent(await this.#run(requestLine('send', to, this.#escape(text ?? '')), options));
   }
 
   command(line: string, options: CommandOptions = {}): Promise<ClientReply> {
@@ -325,16 +326,16 @@ export class ChatShell implements AccountClient {
 
   async listAccounts(pattern = '', options: CommandOptions = {}): Promise<readonly string[]> {
     assertText('pattern', pattern);
-    const reply = await this.#command(pattern === '' ? '2' : `2|${pattern}`, options);
+    const reply = await this.#command(requestLine('list-accounts', pattern || undefined), options);
     return reply.code === 'not-found' ? [] : readNames(assertOk(reply));
   }
 
   async readMail(account?: string, options: CommandOptions = {}): Promise<readonly KeptMessage[]> {
-    return readMailbox(await this.#run(`4|${this.#idOf(account)}`, options));
+    return readMailbox(await this.#run(requestLine('read-mailbox', this.#idOf(account)), options));
   }
 
   async deleteAccount(account?: string, options: CommandOptions = {}): Promise<void> {
-    await this.#run(`5|${this.#idOf(account)}`, options);
+    await this.#run(requestLine('delete-account', this.#idOf(account)), options);
   }
 
   async close(waitMs?: number): Promise<CloseOutcome> {
@@ -376,13 +377,14 @@ export class ChatShell implements AccountClient {
 
   /** Sends the setup commands after a login, ahead of the program's own. */
   #afterLogin(): void {
-    if (this.#isBot) this.#sendInBackground('profile|bot|yes');
+    if (this.#isBot) this.#sendInBackground(requestLine('profile', 'bot', 'yes'));
     this.#subscribeToPresence();
   }
 
   /** Subscribes to presence. Nodes report it only to connections that have subscribed. */
   #subscribeToPresence(): void {
-    if (this.#callbacks.onChange !== undefined && this.account !== null) this.#sendInBackground('who|on');
+    if (this.#callbacks.onChange !== undefined && this.account !== null)
+      this.#sendInBackground(requestLine('who', 'on'));
   }
 
   #sendInBackground(line: string): void {

@@ -14,6 +14,7 @@ import { LineCredit } from './line-credit.ts';
 import { attemptOf, dueAtMs, type Link, type ReadyLink } from './link-state.ts';
 import { LinkTimeouts } from './link-timeouts.ts';
 import { FailedNodes, NodeRotation, parseNodesNotice } from './nodes.ts';
+import { requestLine, type RequestLine } from './request-lines.ts';
 import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from './server-line.ts';
 import type { HelloState } from './query-pipelining.ts';
 import type { SavedState } from './saved-state.ts';
@@ -236,18 +237,15 @@ export class ClientMachine {
       });
     }
 
-    if (this.#options.flags === true)
-      this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
+    if (this.#options.flags === true) this.#writeLine(attempt, requestLine('flags', 'on'));
     if (this.#options.agent !== undefined)
-      this.#networkEffects.push({ kind: 'write', attempt, text: `agent|${this.#options.agent}\n` });
+      this.#writeLine(attempt, requestLine('agent', this.#options.agent));
 
-    if (this.#previousId !== null)
-      this.#networkEffects.push({ kind: 'write', attempt, text: `replaces|${this.#previousId}\n` });
+    if (this.#previousId !== null) this.#writeLine(attempt, requestLine('replaces', this.#previousId));
 
     // A copy of the client ID may have logged in to another account, which must not get the waiting commands.
     // A state that was saved after a logout names no account, so the client then expects none.
-    if (!isNew && !isLoginUncertain)
-      this.#networkEffects.push({ kind: 'write', attempt, text: `expect|${lastLogin ?? ''}\n` });
+    if (!isNew && !isLoginUncertain) this.#writeLine(attempt, requestLine('expect', lastLogin ?? ''));
 
     this.#sendHello(attempt, this.#session.confirmReplies());
   }
@@ -262,9 +260,12 @@ export class ClientMachine {
    * `floor`. On an open connection, it also serves as a ping.
    */
   #sendHello(attempt: number, floor: number): void {
-    const device = this.#clientKind === 'device' ? '|device' : '';
-    const text = `hello|${this.#clientId}|${floor}${device}\n`;
-    this.#networkEffects.push({ kind: 'write', attempt, text });
+    const kind = this.#clientKind === 'device' ? 'device' : undefined;
+    this.#writeLine(attempt, requestLine('hello', this.#clientId, floor, kind));
+  }
+
+  #writeLine(attempt: number, line: RequestLine): void {
+    this.#networkEffects.push({ kind: 'write', attempt, text: `${line}\n` });
   }
 
   #receive(attempt: number, bytes: Uint8Array): void {
@@ -344,8 +345,7 @@ export class ClientMachine {
     this.#emitStatus({ kind: 'connected', node, resent });
 
     // Asks a busy node to queue password checks.
-    if (this.#options.passwords === 'in-queue')
-      this.#networkEffects.push({ kind: 'write', attempt, text: 'queue|on\n' });
+    if (this.#options.passwords === 'in-queue') this.#writeLine(attempt, requestLine('queue', 'on'));
   }
 
   #onNotice(name: string, text: string): void {

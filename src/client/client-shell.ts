@@ -16,6 +16,7 @@ import {
   type RefusalReason,
 } from './client-types.ts';
 import { whenAborted, type AbortSignalLike } from '../base/arguments.ts';
+import { requestLine } from './request-lines.ts';
 import { ClientError, type ClientErrorCode } from './requests.ts';
 import { newSecretCode, type SavedState } from './saved-state.ts';
 import { ClientMachine, HAS_NO_LEADER } from './client-machine.ts';
@@ -288,7 +289,7 @@ export class ClientShell {
       if (this.unanswered > 0 || timeout.aborted) return;
       this.#hasReadSinceBye = false;
       // Sending `bye` also acknowledges the messages that were read. It does not matter if it fails.
-      this.#request('bye').catch(() => undefined);
+      this.#request(requestLine('bye')).catch(() => undefined);
       await this.#allAnswered(timeout);
     };
 

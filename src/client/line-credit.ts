@@ -1,3 +1,5 @@
+import { requestLine } from './request-lines.ts';
+
 /** The maximum number of lines that are queued for the user or in transit. */
 const WINDOW = 1_000;
 
@@ -20,7 +22,7 @@ export class LineCredit {
    */
   open(client: 'new' | 'returning'): string {
     this.#granted = Math.max(0, WINDOW - this.backlog);
-    return `credit|${this.#granted}${client === 'new' ? '' : '|all'}\n`;
+    return `${requestLine('credit', this.#granted, client === 'new' ? undefined : 'all')}\n`;
   }
 
   /** Counts one received line. */
@@ -33,6 +35,6 @@ export class LineCredit {
     const free = WINDOW - this.backlog - this.#granted;
     if (free < WINDOW / 2) return '';
     this.#granted += free;
-    return `credit|${free}\n`;
+    return `${requestLine('credit', free)}\n`;
   }
 }

@@ -5,6 +5,7 @@
  * A "line" is one item of a conversation: a message or an event.
  */
 
+import { requestLine } from './request-lines.ts';
 import {
   ClientError,
   assertAccount,
@@ -13,6 +14,7 @@ import {
   assertMessageRef,
   assertText,
   assertWholeNumber,
+  checkedMessageId,
   messageIdOf,
   readSent,
   type CommandSender,
@@ -204,39 +206,20 @@ export async function fetchPages(
 
 /** The methods for single messages. Each builds a protocol line and parses the reply. */
 export function messageMethods({ runCommand, escapeField }: CommandSender): MessageClient {
-  /** Sends a command that takes a message ID and optional further fields. */
-  const sendForMessage = async (
-    verb: string,
-    message: MessageRef,
-    rest: string,
-    options: CommandOptions,
-  ): Promise<ClientReply> => {
-    assertMessageRef(message);
-    return runCommand(`${verb}|${messageIdOf(message)}${rest}`, options);
-  };
-
-  const sendWithText = async (
-    verb: string,
-    message: MessageRef,
-    text: string,
-    options: CommandOptions,
-  ): Promise<ClientReply> => {
-    assertText('text', text);
-    return sendForMessage(verb, message, `|${escapeField(text)}`, options);
-  };
-
-  const sendWithEmoji = async (
-    verb: string,
+  const changeReaction = async (
+    verb: 'react' | 'unreact',
     message: MessageRef,
     emoji: string,
     options: CommandOptions,
   ): Promise<void> => {
     assertEmoji(emoji);
-    await sendForMessage(verb, message, `|${emoji}`, options);
+    await runCommand(requestLine(verb, checkedMessageId(message), emoji), options);
   };
 
   const show = async (message: MessageRef, options: CommandOptions = {}): Promise<ConversationLine> => {
-    const [line] = conversationLinesOf(await sendForMessage('show', message, '', options));
+    const [line] = conversationLinesOf(
+      await runCommand(requestLine('show', checkedMessageId(message)), options),
+    );
     if (line === undefined)
       throw new ClientError('NOT_FOUND', `There is no message ${messageIdOf(message)}.`);
     return line;
@@ -250,7 +233,10 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
           'BAD_ARGUMENT',
           'Cannot reply to a notice, because two bots could then reply to each other forever.',
         );
-      return readSent(await sendWithText(verb, message, text, options));
+      assertText('text', text);
+      return readSent(
+        await runCommand(requestLine(verb, checkedMessageId(message), escapeField(text)), options),
+      );
     };
 
   return {
@@ -259,51 +245,51 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     async notice(to, text, options = {}) {
       assertAccount('to', to);
       assertText('text', text);
-      return readSent(await runCommand(`notice|${to}|${escapeField(text)}`, options));
+      return readSent(await runCommand(requestLine('notice', to, escapeField(text)), options));
     },
     async edit(message, text, options = {}) {
       assertText('text', text);
-      assertMessageRef(message);
-      await runCommand(pendingEdit(messageIdOf(message), escapeField(text)), options);
+      await runCommand(pendingEdit(checkedMessageId(message), escapeField(text)), options);
     },
     async delete(message, options = {}) {
-      await sendForMessage('delete', message, '', options);
+      await runCommand(requestLine('delete', checkedMessageId(message)), options);
     },
-    react: (message, emoji, options = {}) => sendWithEmoji('react', message, emoji, options),
-    unreact: (message, emoji, options = {}) => sendWithEmoji('unreact', message, emoji, options),
+    react: (message, emoji, options = {}) => changeReaction('react', message, emoji, options),
+    unreact: (message, emoji, options = {}) => changeReaction('unreact', message, emoji, options),
     async reactions(message, options = {}) {
-      assertMessageRef(message);
-      const id = messageIdOf(message);
+      const id = checkedMessageId(message);
       const { conversation } = await show(id, options);
-      const { lines } = await runCommand(`reactions|${conversation}|${id}`, options);
+      const { lines } = await runCommand(requestLine('reactions', conversation, id), options);
       // A line has the message's ID, and then its reactions.
       return lines.flatMap((line) => readReactions(line.slice(line.indexOf('|') + 1)));
     },
     async pin(message, options = {}) {
-      await sendForMessage('pin', message, '', options);
+      await runCommand(requestLine('pin', checkedMessageId(message)), options);
     },
     async unpin(message, options = {}) {
-      await sendForMessage('unpin', message, '', options);
+      await runCommand(requestLine('unpin', checkedMessageId(message)), options);
     },
     async pins(conversation, options = {}) {
       assertConversation(conversation);
-      return conversationLinesOf(await runCommand(`pins|${conversation}`, options));
+      return conversationLinesOf(await runCommand(requestLine('pins', conversation), options));
     },
     async muteThread(message, isMuted, options = {}) {
-      await sendForMessage('mute', message, isMuted ? '|yes' : '|no', options);
+      await runCommand(requestLine('mute', checkedMessageId(message), isMuted ? 'yes' : 'no'), options);
     },
     async followThread(message, follows, options = {}) {
-      await sendForMessage('follow', message, follows ? '|yes' : '|no', options);
+      await runCommand(requestLine('follow', checkedMessageId(message), follows ? 'yes' : 'no'), options);
     },
     async markActivityRead(message, options = {}) {
-      await sendForMessage('activity-read', message, options.only === true ? '|only' : '', options);
+      const only = options.only === true ? 'only' : undefined;
+      await runCommand(requestLine('activity-read', checkedMessageId(message), only), options);
     },
     show,
     async thread(message, options = {}) {
       const { after, limit = THREAD_LIMIT } = options;
       if (after !== undefined) assertWholeNumber('after', after, 1);
       assertWholeNumber('limit', limit, 1);
-      return fetchPages((from) => sendForMessage('thread', message, `|${from}`, options), after, limit);
+      const id = checkedMessageId(message);
+      return fetchPages((from) => runCommand(requestLine('thread', id, from), options), after, limit);
     },
     async threadSummaries(conversation, first, last, options = {}) {
       assertConversation(conversation);
@@ -312,7 +298,10 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
 
       const summaries: ThreadSummary[] = [];
       for (let from: number | null = messageIdOf(first); from !== null;) {
-        const reply = await runCommand(`replies|${conversation}|${from}|${messageIdOf(last)}`, options);
+        const reply = await runCommand(
+          requestLine('replies', conversation, from, messageIdOf(last)),
+          options,
+        );
         const { threads, next } = readThreadSummaries(reply);
         summaries.push(...threads);
         from = next;

@@ -10,6 +10,7 @@
 
 import { idOfName } from '../chat/text/account-ids.ts';
 import type { Acknowledgement } from './acknowledgement-queue.ts';
+import { requestLine } from './request-lines.ts';
 import { lookupFor } from './pending-edit.ts';
 import type { SavedState } from './saved-state.ts';
 
@@ -258,7 +259,7 @@ export class Outbox {
   }
 
   numberAcknowledgement(what: Acknowledgement): NumberedCommand {
-    return this.#assignNumber(`6|${what.id}`, { kind: 'acknowledge', what });
+    return this.#assignNumber(requestLine('acknowledge', what.id), { kind: 'acknowledge', what });
   }
 
   numberLoginCheck(line: string): NumberedCommand {

@@ -3,6 +3,7 @@
  */
 
 import { nameOfId } from '../chat/text/account-ids.ts';
+import { requestLine, type ProfilePart } from './request-lines.ts';
 import { fieldReader, optional, type NotifyLevel } from './rooms.ts';
 import { newSecretCode } from './saved-state.ts';
 import {
@@ -140,10 +141,10 @@ const PEOPLE_LIMIT = 100;
  * null if it is logged out.
  */
 export function peopleMethods({ runCommand }: CommandSender, account: () => string | null): PeopleClient {
-  const setField = async (field: string, text: string, options: CommandOptions): Promise<void> => {
+  const setField = async (field: ProfilePart, text: string, options: CommandOptions): Promise<void> => {
     assertText(field, text);
     // A line break would end the command.
-    await runCommand(`profile|${field}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
+    await runCommand(requestLine('profile', field, text.replaceAll(/[\r\n]+/g, ' ')), options);
   };
 
   const ownName = (): string | undefined => {
@@ -166,12 +167,11 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       const found: Person[] = [];
 
       // Each page but the last ends with `more|CURSOR`. The next request passes that cursor as a third field.
-      for (let cursorField = ''; ;) {
-        const { lines, text } = await runCommand(`people|${query}${cursorField}`, options);
+      for (let cursor: string | undefined; ;) {
+        const { lines, text } = await runCommand(requestLine('people', query, cursor), options);
         found.push(...lines.map(readPerson));
-        const [, nextCursor] = /^more\|(\d+)$/.exec(text) ?? [];
-        if (nextCursor === undefined || found.length >= limit) return found.slice(0, limit);
-        cursorField = `|${nextCursor}`;
+        cursor = /^more\|(\d+)$/.exec(text)?.[1];
+        if (cursor === undefined || found.length >= limit) return found.slice(0, limit);
       }
     },
     async profile(name, options = {}) {
@@ -179,7 +179,7 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       if (accountName === undefined)
         throw new ClientError('DENIED', 'Not logged in. Log in first, or pass an account name.');
       assertAccount('name', accountName);
-      const [line] = (await runCommand(`people|@${accountName.trim()}`, options)).lines;
+      const [line] = (await runCommand(requestLine('people', `@${accountName.trim()}`), options)).lines;
       if (line === undefined) throw new ClientError('NOT_FOUND', `there is no account ${accountName}`);
       return readPerson(line);
     },
@@ -192,21 +192,21 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
     async setNotify(conversation, level, options = {}) {
       assertConversation(conversation);
       assertOneOf('level', level, ['all', 'mentions', 'none']);
-      await runCommand(`notify|${conversation}|${level}`, options);
+      await runCommand(requestLine('notify', conversation, level), options);
     },
     async welcome(options = {}) {
-      await runCommand('welcome', options);
+      await runCommand(requestLine('welcome'), options);
     },
     async createAppPassword(name, options = {}) {
       const code = newSecretCode();
-      await runCommand(`app|${sanitizeName(name)}|${code}`, options);
+      await runCommand(requestLine('app', sanitizeName(name), code), options);
       return code;
     },
     async appPasswords(options = {}) {
-      return (await runCommand('apps', options)).lines.map(readAppPassword);
+      return (await runCommand(requestLine('apps'), options)).lines.map(readAppPassword);
     },
     async deleteAppPassword(name, options = {}) {
-      await runCommand(`unapp|${sanitizeName(name)}`, options);
+      await runCommand(requestLine('unapp', sanitizeName(name)), options);
     },
   };
 }

@@ -7,6 +7,7 @@ import {
   withoutBrackets,
 } from '../chat/text/read-replies.ts';
 import type { MessageRef } from './messages.ts';
+import type { RequestLine } from './request-lines.ts';
 import { parseFields } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
@@ -38,12 +39,12 @@ export interface CommandOptions {
 /** The interface through which the client's methods send commands. */
 export interface CommandSender {
   /** Runs a command, and rejects with `ClientError` if it was refused. */
-  readonly runCommand: (line: string, options: CommandOptions) => Promise<ClientReply>;
+  readonly runCommand: (line: RequestLine, options: CommandOptions) => Promise<ClientReply>;
   /**
    * Throws the `ClientError` with which `runCommand` would reject these arguments. A method with several
    * steps checks all its commands before the first step.
    */
-  readonly assertCommand?: (line: string, options: CommandOptions) => void;
+  readonly assertCommand?: (line: RequestLine, options: CommandOptions) => void;
   /**
    * Escapes a text for the last field of a line.
    * @throws {ClientError} `INVALID_COMMAND` if it has line breaks, and the client is not a device.
@@ -181,6 +182,12 @@ export function messageIdOf(message: MessageRef): number {
 export function assertMessageRef(value: unknown): void {
   if (typeof value !== 'number') assertMessage(value, 'needed');
   assertWholeNumber('the ID of a message', messageIdOf(value as MessageRef), 1);
+}
+
+/** Returns the ID of a message that a caller has passed, after `assertMessageRef`. */
+export function checkedMessageId(message: MessageRef): number {
+  assertMessageRef(message);
+  return messageIdOf(message);
 }
 
 export function assertEmoji(value: unknown): void {

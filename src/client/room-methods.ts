@@ -8,17 +8,17 @@
 import { formatPosition, positionOf } from '../chat/text/time-position.ts';
 import { displayNameFault, nameFault, normalText } from '../chat/text/visible-text.ts';
 import { fetchPages, conversationLinesOf, type MessageRef } from './messages.ts';
+import { historyLine, requestLine, type RequestLine } from './request-lines.ts';
 import {
   ClientError,
   assertAccount,
   assertConversation,
   assertLine,
-  assertMessageRef,
   assertOneOf,
   assertRoom,
   assertText,
   assertWholeNumber,
-  messageIdOf,
+  checkedMessageId,
   type CommandSender,
   type CommandOptions,
 } from './requests.ts';
@@ -189,27 +189,25 @@ const PAGE_SIZE = 100;
 const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
-/** Implements `RoomClient`. In the helpers, `rest` holds any further fields, each with its leading `|`. */
+/** Implements `RoomClient`. */
 export function roomMethods({ runCommand, assertCommand, escapeField }: CommandSender): RoomClient {
   const sendForRoom = async (
-    verb: string,
+    verb: 'join' | 'leave',
     room: string,
-    rest: string,
     options: CommandOptions,
   ): Promise<void> => {
     assertRoom(room);
-    await runCommand(`${verb}|${room}${rest}`, options);
+    await runCommand(requestLine(verb, room), options);
   };
 
   const sendForUser = async (
-    verb: string,
+    verb: 'invite' | 'remove' | 'owner' | 'unhook',
     room: string,
     name: string,
-    rest: string,
     options: CommandOptions,
   ): Promise<void> => {
-    assertAccount('name', name);
-    return sendForRoom(verb, room, `|${name}${rest}`, options);
+    assertRoomAndUser(room, name);
+    await runCommand(requestLine(verb, room, name), options);
   };
 
   return {
@@ -218,58 +216,58 @@ export function roomMethods({ runCommand, assertCommand, escapeField }: CommandS
       const { entry = 'open', past = 'hidden' } = options;
       assertOneOf('entry', entry, ['open', 'invited']);
       assertOneOf('past', past, ['shown', 'hidden']);
-      // The protocol's options: `invited` closes the room, and `all` shows new members the whole history.
-      const settings = `${entry === 'invited' ? '|invited' : ''}${past === 'shown' ? '|all' : ''}`;
-      await runCommand(`create|${room}${settings}`, options);
+      const history = past === 'shown' ? 'all' : undefined;
+      await runCommand(requestLine('create', room, entry === 'open' ? undefined : entry, history), options);
     },
     async talk(names, options = {}) {
       for (const name of names) assertAccount('names', name);
-      const { lines } = await runCommand(`talk|${names.join()}`, options);
+      const { lines } = await runCommand(requestLine('talk', names.join()), options);
       return parseFields(lines[0] ?? '').get('room') ?? '';
     },
-    joinRoom: (room, options = {}) => sendForRoom('join', room, '', options),
-    leaveRoom: (room, options = {}) => sendForRoom('leave', room, '', options),
+    joinRoom: (room, options = {}) => sendForRoom('join', room, options),
+    leaveRoom: (room, options = {}) => sendForRoom('leave', room, options),
     async rooms(options = {}) {
-      return (await runCommand('rooms', options)).lines.map(readRoom);
+      return (await runCommand(requestLine('rooms'), options)).lines.map(readRoom);
     },
     async members(room, options = {}) {
       assertRoom(room);
-      return (await runCommand(`members|${room}`, options)).lines.map(readMember);
+      return (await runCommand(requestLine('members', room), options)).lines.map(readMember);
     },
     async outsiders(room, options = {}) {
       assertRoom(room);
-      return (await runCommand(`outsiders|${room}`, options)).lines.map(readOutsider);
+      return (await runCommand(requestLine('outsiders', room), options)).lines.map(readOutsider);
     },
     async setTopic(room, topic, options = {}) {
       assertText('topic', topic);
-      await sendForRoom('topic', room, `|${escapeField(topic)}`, options);
+      assertRoom(room);
+      await runCommand(requestLine('topic', room, escapeField(topic)), options);
     },
     async changeRoom(room, options) {
       assertRoom(room);
       const { name, displayName, entry, past, writes, topics } = options;
 
       // Each setting is a command of its own. All are checked before the first is sent.
-      const lines: string[] = [];
+      const lines: RequestLine[] = [];
       if (entry !== undefined) {
         assertOneOf('entry', entry, ['open', 'invited']);
-        lines.push(`room|${room}|entry|${entry}`);
+        lines.push(requestLine('room', room, 'entry', entry));
       }
       if (past !== undefined) {
         assertOneOf('past', past, ['shown', 'hidden']);
-        lines.push(`room|${room}|shows|${past === 'shown' ? 'all' : 'joining'}`);
+        lines.push(requestLine('room', room, 'shows', past === 'shown' ? 'all' : 'joining'));
       }
       if (writes !== undefined) {
         assertOneOf('writes', writes, ['all', 'operators', 'nobody']);
-        lines.push(`room|${room}|writes|${writes}`);
+        lines.push(requestLine('room', room, 'writes', writes));
       }
       if (topics !== undefined) {
         assertOneOf('topics', topics, ['all', 'operators']);
-        lines.push(`room|${room}|topics|${topics}`);
+        lines.push(requestLine('room', room, 'topics', topics));
       }
       if (name !== undefined) {
         assertRoom(name);
         assertNoFault('name', nameFault(name.trim().slice(1), 'bad-room-name'));
-        lines.push(`room|${room}|name|${name}`);
+        lines.push(requestLine('room', room, 'name', name));
       }
 
       // Set the display name last, because a rename clears it.
@@ -277,37 +275,40 @@ export function roomMethods({ runCommand, assertCommand, escapeField }: CommandS
         assertText('displayName', displayName);
         const oneLine = displayName.replaceAll(/[\r\n]+/g, ' ');
         assertNoFault('displayName', displayNameFault(normalText(oneLine.trim().replace(/^#/, ''))));
-        lines.push(`room|${name ?? room}|display|${oneLine}`);
+        lines.push(requestLine('room', name ?? room, 'display', oneLine));
       }
       for (const line of lines) assertCommand?.(line, options);
 
       for (const line of lines) await runCommand(line, options);
     },
     async invite(room, name, options = {}) {
-      await sendForUser('invite', room, name, '', options);
+      await sendForUser('invite', room, name, options);
     },
     async addMember(room, name, options = {}) {
       assertRoom(room);
       assertAccount('name', name);
-      return readAddition((await runCommand(`add|${room}|${name}`, options)).text);
+      return readAddition((await runCommand(requestLine('add', room, name), options)).text);
     },
     async remove(room, name, options = {}) {
-      await sendForUser('remove', room, name, '', options);
+      await sendForUser('remove', room, name, options);
     },
     async setRank(room, name, rank, options = {}) {
       assertOneOf('rank', rank, ['owner', 'operator', 'speaker', 'member', 'banned', 'none']);
-      if (rank === 'owner') await sendForUser('owner', room, name, '', options);
-      else await sendForUser('rank', room, name, `|${rank}`, options);
+      if (rank === 'owner') return sendForUser('owner', room, name, options);
+
+      assertRoomAndUser(room, name);
+      await runCommand(requestLine('rank', room, name, rank), options);
     },
     async createHook(room, name, options = {}) {
+      assertRoomAndUser(room, name);
       const code = newSecretCode();
-      await sendForUser('hook', room, name, `|${code}`, options);
+      await runCommand(requestLine('hook', room, name, code), options);
       return { path: `/hooks/${code}` };
     },
-    deleteHook: (room, name, options = {}) => sendForUser('unhook', room, name, '', options),
+    deleteHook: (room, name, options = {}) => sendForUser('unhook', room, name, options),
     async hooks(room, options = {}) {
       assertRoom(room);
-      return (await runCommand(`hooks|${room}`, options)).lines.map(readHook);
+      return (await runCommand(requestLine('hooks', room), options)).lines.map(readHook);
     },
     async history(conversation, options = {}) {
       assertConversation(conversation);
@@ -334,26 +335,26 @@ export function roomMethods({ runCommand, assertCommand, escapeField }: CommandS
       return searchPages(runCommand, 'find', words, before && formatPosition(before), options);
     },
     async chats(options = {}) {
-      return (await runCommand('chats', options)).lines.map(readChat);
+      return (await runCommand(requestLine('chats'), options)).lines.map(readChat);
     },
     async markRead(line, options = {}) {
       assertLine(line);
       const { conversation, id } = line;
       assertConversation(conversation);
       if (options.because !== undefined) assertOneOf('because', options.because, ['opened']);
-      await runCommand(`read|${conversation}|${id}${options.because === 'opened' ? '|seen' : ''}`, options);
+      const seen = options.because === 'opened' ? 'seen' : undefined;
+      await runCommand(requestLine('read', conversation, id, seen), options);
     },
     async markUnread(message, options = {}) {
-      assertMessageRef(message);
-      await runCommand(`unread|${messageIdOf(message)}`, options);
+      await runCommand(requestLine('unread', checkedMessageId(message)), options);
     },
     async star(conversation, options = {}) {
       assertConversation(conversation);
-      await runCommand(`star|${conversation}|yes`, options);
+      await runCommand(requestLine('star', conversation, 'yes'), options);
     },
     async unstar(conversation, options = {}) {
       assertConversation(conversation);
-      await runCommand(`star|${conversation}|no`, options);
+      await runCommand(requestLine('star', conversation, 'no'), options);
     },
   };
 }
@@ -379,8 +380,7 @@ async function linesBefore(
 
   for (;;) {
     const count = Math.min(remaining, PAGE_SIZE);
-    const range = from === undefined ? `${count}` : `before|${from}|${count}`;
-    const reply = await runCommand(`history|${conversation}|${range}`, options);
+    const reply = await runCommand(historyLine(conversation, 'before', from, count), options);
     const page = conversationLinesOf(reply);
 
     pages.unshift(page);
@@ -388,6 +388,11 @@ async function linesBefore(
     from = page[0]?.id;
     if (reply.text !== 'more' || from === undefined || remaining <= 0) return pages.flat();
   }
+}
+
+function assertRoomAndUser(room: string, name: string): void {
+  assertAccount('name', name);
+  assertRoom(room);
 }
 
 /** Pages through the results of a search, beginning at the cursor `from`. */
@@ -406,7 +411,7 @@ function searchPages(
   // A `|` would end the field.
   const query = words.replaceAll(/[|\r\n]/g, ' ');
   const fetchPage = (cursor: string) =>
-    runCommand(`${verb}|${query}|${conversation ?? ''}|${cursor}`, options);
+    runCommand(requestLine(verb, query, conversation ?? '', cursor), options);
   return fetchPages(fetchPage, from, limit);
 }
 
@@ -426,7 +431,7 @@ async function linesAfter(
 
   for (;;) {
     const count = Math.min(limit - lines.length, PAGE_SIZE);
-    const reply = await runCommand(`history|${conversation}|after|${from}|${count}`, options);
+    const reply = await runCommand(historyLine(conversation, 'after', from, count), options);
     const page = conversationLinesOf(reply);
 
     const inRange = page.filter(({ id }) => id < before);

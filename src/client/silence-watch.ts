@@ -14,6 +14,7 @@
 import { BEAT_EVERY_MS } from '../chat/text/beats.ts';
 import type { Connection, ConnectionListener } from './client-shell.ts';
 import type { ClientNode } from './client-types.ts';
+import { requestLine } from './request-lines.ts';
 import { LineDecoder, parseServerLine } from './server-line.ts';
 
 /** How late a line may be, besides one round trip. */
@@ -59,7 +60,7 @@ export class SilenceWatch {
   /** Starts or ends the beats. The node replies at once, so starting them also tests the connection. */
   setBeats(beats: 'on' | 'off'): void {
     this.#isOn = beats === 'on';
-    this.#client.write(`beats|${beats}\n`);
+    this.#client.write(`${requestLine('beats', beats)}\n`);
     this.#expectLineIn(0);
   }
 
@@ -91,7 +92,7 @@ export class SilenceWatch {
     this.#silentSinceMs = performance.now();
     this.#after(delayMs + TOLERANCE_MS, () => {
       // If another machine has taken over the address, it resets the connection on receiving this line.
-      this.#client.write('beats|on\n');
+      this.#client.write(`${requestLine('beats', 'on')}\n`);
       this.#probe(0);
     });
   }

@@ -14,6 +14,7 @@ import { NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
 import { safeLine } from '../../chat/text/visible-text.ts';
+import { requestLine } from '../request-lines.ts';
 import { bareName } from './typed-line.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readReactions, type Reaction } from '../messages.ts';
@@ -375,7 +376,7 @@ export async function fetchLineContext(
     (id) => id !== NO_MESSAGE && conversations.textOf(id) === undefined,
   );
   for (const id of unknown.slice(-MAX_FETCHED)) {
-    const found = await query(`show|${id}`);
+    const found = await query(requestLine('show', id));
     if (found?.code === 'ok') for (const line of parseLines(found)) conversations.recordShown(line);
   }
 
@@ -396,7 +397,7 @@ async function fetchReactions(
 
   const from = Math.min(first.id, last.id);
   const to = Math.max(first.id, last.id);
-  const reply = await query(`reactions|${first.conversation}|${from}|${to}`);
+  const reply = await query(requestLine('reactions', first.conversation, from, to));
   const found = reply?.code === 'ok' ? reply.lines : [];
 
   return new Map(

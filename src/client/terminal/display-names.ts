@@ -1,5 +1,6 @@
 import type { ClientReply } from '../client-types.ts';
 import { readPerson } from '../people.ts';
+import { requestLine } from '../request-lines.ts';
 
 /**
  * How long a message waits for its author's display name. After that, it appears with the account name alone.
@@ -79,11 +80,11 @@ export class DisplayNames {
     if (!this.#isSubscribed) {
       this.#isSubscribed = true;
       // Subscribes to notices of presence and profile changes.
-      await request('who|on');
+      await request(requestLine('who', 'on'));
     }
 
     // Loads the account's profile.
-    const reply = await request(`people|@${name}`);
+    const reply = await request(requestLine('people', `@${name}`));
     clearTimeout(timer);
 
     if (this.#cache.size >= MAX_ENTRIES) this.#cache.clear();

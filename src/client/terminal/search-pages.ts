@@ -1,6 +1,7 @@
 /* A node may end the reply to a search early, with few results or none. This continues such a search. */
 
 import type { ClientReply } from '../client-types.ts';
+import { requestLine } from '../request-lines.ts';
 
 /** The results in a full reply. */
 const PAGE_LINES = 50;
@@ -10,8 +11,8 @@ export function nextSearchLine(reply: ClientReply | null): string | null {
   const [, cursor] = /^more\|(\d+)$/.exec(reply?.code === 'ok' ? reply.text : '') ?? [];
   if (reply === null || cursor === undefined || reply.lines.length >= PAGE_LINES) return null;
 
-  const [verb, words, conversation = ''] = reply.line.split('|');
-  return [verb, words, conversation, cursor].join('|');
+  const [verb, words = '', conversation = ''] = reply.line.split('|');
+  return requestLine(verb as 'search' | 'find', words, conversation, cursor);
 }
 
 /** Returns one reply with a full page of results, or with all. A failed request replaces it. */

@@ -2,6 +2,7 @@
 
 import { needsRecentSignIn, refusalIn, type Reason } from '../../chat/text/refusals.ts';
 import type { ClientReply } from '../client-types.ts';
+import { rawLine, requestLine } from '../request-lines.ts';
 import type { ChatOutput } from './chat-output.ts';
 import { formatPlainReply } from './format.ts';
 
@@ -36,7 +37,7 @@ export async function requestWithCode(
       continue;
     }
 
-    const reply = await request(`otp|${code}|${line.trimStart()}`);
+    const reply = await request(requestLine('otp', code, rawLine(line.trimStart())));
     const reason = reasonOf(reply);
     if (reply === null || (reason !== 'wrong-code' && reason !== 'code-used')) return reply;
     output.printError(formatPlainReply(reply));

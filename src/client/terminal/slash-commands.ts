@@ -19,6 +19,7 @@ import { NEWEST } from '../../chat/version-table.ts';
 import { namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
+import { requestLine } from '../request-lines.ts';
 import { readMember } from '../rooms.ts';
 
 type LocalAction = 'quit' | 'help' | 'raw';
@@ -189,7 +190,7 @@ async function completeMember(
   word: string,
   query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
-  const { code, lines } = await query(`members|${room}`);
+  const { code, lines } = await query(requestLine('members', room));
   const names = code === 'ok' ? [...lines.map((fields) => readMember(fields).name), 'all'] : [];
   return names.filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
 }
@@ -199,7 +200,6 @@ async function completeName(
   query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
   if (!/^[\w.-]{1,32}$/.test(word)) return [];
-  // Command `2` lists the accounts that match a regular expression.
-  const { code, text } = await query(`2|(?i)${word.replaceAll('.', '\\.')}.*`);
+  const { code, text } = await query(requestLine('list-accounts', `(?i)${word.replaceAll('.', '\\.')}.*`));
   return code === 'ok' ? namesInList(text).slice(0, MAX_NAMES) : [];
 }

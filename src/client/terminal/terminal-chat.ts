@@ -20,6 +20,7 @@ import {
 } from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
 import { isSignInForm } from '../outbox.ts';
+import { requestLine } from '../request-lines.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { ScriptSender, isForScript } from './script-sender.ts';
 import { isCode } from './second-factor.ts';
@@ -401,7 +402,7 @@ class InteractiveChat {
       const id = this.#conversations.takeShownMention(this.#ownName);
       if (id === undefined) return;
 
-      await this.#client.send(`activity-read|${id}|only`).catch(() => undefined);
+      await this.#client.send(requestLine('activity-read', id, 'only')).catch(() => undefined);
       this.#markShownMentions();
     });
   }

@@ -15,6 +15,7 @@ import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
 import { pendingEdit } from '../pending-edit.ts';
+import { historyLine, requestLine } from '../request-lines.ts';
 import { ClientError, assertOk } from '../requests.ts';
 import { fileMethods } from '../file-methods.ts';
 import type { Change } from '../notices.ts';
@@ -134,7 +135,7 @@ export class TypedChat {
   /** Sends a text of several lines to the current conversation, as one message. */
   sendPasted(text: string): Promise<LineOutcome> {
     if (this.currentConversation !== null)
-      return this.#send(`3|${this.currentConversation}|${text}`, 'delivery');
+      return this.#send(requestLine('send', this.currentConversation, text), 'delivery');
     this.conversations.lastSent = { id: NO_MESSAGE, text };
     this.#output.printError(
       'The pasted text was not sent, because no conversation is open. Type /to NAME first.',
@@ -214,7 +215,7 @@ export class TypedChat {
     // After a join or create, the reply has already named the room.
     if (setupCommand === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
     await this.#showGuests();
-    return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
+    return text === '' ? 'answered' : this.#send(requestLine('send', name, text), 'delivery');
   }
 
   /**
@@ -227,7 +228,7 @@ export class TypedChat {
       return;
 
     // The user may open another conversation meanwhile.
-    const reply = await this.#request(`rooms|${name}`);
+    const reply = await this.#request(requestLine('rooms', name));
     const [fields] = reply?.code === 'ok' ? reply.lines : [];
     if (fields === undefined || !isSameName(name, this.currentConversation)) return;
 
@@ -239,7 +240,7 @@ export class TypedChat {
   /** Returns the name with the user's profile, such as an away message. */
   async #describeUser(name: string): Promise<string> {
     if (name.startsWith('#') || this.#client.as !== 'device') return name;
-    const reply = await this.#request(`people|@${name}`);
+    const reply = await this.#request(requestLine('people', `@${name}`));
     if (reply?.code !== 'ok' || reply.lines.length !== 1) return name;
     return formatReplyFields(reply) ?? name;
   }
@@ -301,7 +302,7 @@ export class TypedChat {
   #lookUpName(name: string): Promise<ClientReply | null> {
     // For `ann` or `ann123`, the pattern is `(?i)ann(123)?`, because `ann123` may be a name too.
     const escapedName = nameOfId(name).replaceAll('.', '\\.');
-    return this.#request(`2|(?i)${escapedName}(${ID_SUFFIX})?`);
+    return this.#request(requestLine('list-accounts', `(?i)${escapedName}(${ID_SUFFIX})?`));
   }
 
   /**
@@ -311,7 +312,7 @@ export class TypedChat {
   async #showRecentLines(name: string): Promise<ClientReply | null> {
     const firstUnread = await this.#firstUnreadId(name);
     const reply = await this.#request(
-      `history|${name}|${firstUnread === NO_MESSAGE ? CONTEXT_LINES : UNREAD_LINES}`,
+      requestLine('history', name, firstUnread === NO_MESSAGE ? CONTEXT_LINES : UNREAD_LINES),
     );
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
@@ -355,7 +356,7 @@ export class TypedChat {
     );
     if (chat === undefined || chat.unread === 0) return NO_MESSAGE;
     if (chat.unreadFrom !== NO_MESSAGE) return chat.unreadFrom;
-    const reply = await this.#request(`history|${name}|after|${chat.readUpTo}|1`);
+    const reply = await this.#request(requestLine('history', name, 'after', chat.readUpTo, 1));
     if (reply?.code !== 'ok') return NO_MESSAGE;
     return parseLines(reply)[0]?.id ?? NO_MESSAGE;
   }
@@ -367,7 +368,8 @@ export class TypedChat {
   markRead(name: string, reason: 'opened' | 'received' = 'received'): void {
     void this.#background.run(`${reason} ${name}`, async () => {
       const upTo = this.conversations.seenUpTo(name);
-      if (upTo > NO_MESSAGE) await this.#request(`read|${name}|${upTo}${reason === 'opened' ? '|seen' : ''}`);
+      const seen = reason === 'opened' ? 'seen' : undefined;
+      if (upTo > NO_MESSAGE) await this.#request(requestLine('read', name, upTo, seen));
     });
   }
 
@@ -377,8 +379,8 @@ export class TypedChat {
    */
   async #history(name: string, count: number): Promise<LineOutcome> {
     const oldest = this.conversations.oldestShownId(name);
-    const from = oldest === NO_MESSAGE ? '' : `before|${oldest}|`;
-    const reply = await this.#request(`history|${name}|${from}${count}`);
+    const from = oldest === NO_MESSAGE ? undefined : oldest;
+    const reply = await this.#request(historyLine(name, 'before', from, count));
     const context = await this.#loadContext(reply, 'shown');
 
     // Only a person gets a context. Their page leaves out the lines about edits and deletions.
@@ -447,7 +449,7 @@ export class TypedChat {
   async #refreshRoomName(): Promise<void> {
     const name = this.currentConversation;
     if (name?.startsWith('#') !== true) return;
-    const reply = await this.#request(`history|${name}|1`);
+    const reply = await this.#request(requestLine('history', name, 1));
     const [line] = reply?.code === 'ok' ? parseLines(reply) : [];
     if (line !== undefined && this.currentConversation === name)
       this.conversations.currentName = line.conversation;
@@ -480,7 +482,7 @@ export class TypedChat {
       return 'not-sent';
     }
 
-    const outcome = await this.#send(password === '' ? `1|${name}` : `1|${name}|${password}`, 'reply');
+    const outcome = await this.#send(requestLine('create-account', name, password || undefined), 'reply');
     if (outcome === 'answered' && this.#output.mode === 'person' && this.#client.as === 'device')
       await this.#welcome();
     return outcome;
@@ -488,7 +490,7 @@ export class TypedChat {
 
   /** Joins the default rooms for new users. */
   async #welcome(): Promise<void> {
-    if ((await this.#request('welcome'))?.code !== 'ok') return;
+    if ((await this.#request(requestLine('welcome')))?.code !== 'ok') return;
 
     const joined = await this.openOnlyRoom();
     if (joined.length > 1)
@@ -500,7 +502,7 @@ export class TypedChat {
    * as rooms. Returns the names of the user's rooms.
    */
   async openOnlyRoom(): Promise<readonly string[]> {
-    const reply = await this.#request('rooms');
+    const reply = await this.#request(requestLine('rooms'));
     const joined = (reply?.code === 'ok' ? reply.lines : [])
       .map(readRoom)
       .filter(({ role, talk }) => (role === 'owner' || role === 'member') && talk === null)
@@ -523,7 +525,7 @@ export class TypedChat {
       return 'not-sent';
     }
 
-    const reply = await this.#requestWithCode(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
+    const reply = await this.#requestWithCode(requestLine('log-in', id, typed || undefined));
     if (isPerson && reply?.code === 'not-found') {
       this.#output.printError(`Wrong password, or there is no account ${name}.`);
       return 'refused';
@@ -552,7 +554,7 @@ export class TypedChat {
 
   /** Fetches the account's conversations, and records which are muted. */
   async #fetchChats(): Promise<readonly Chat[]> {
-    const reply = await this.#request('chats');
+    const reply = await this.#request(requestLine('chats'));
     if (reply?.code !== 'ok') return [];
     const chats = reply.lines.map(readChat);
     this.conversations.setMuted(chats.filter(({ notify }) => notify === 'none').map(({ name }) => name));
@@ -561,7 +563,8 @@ export class TypedChat {
 
   /** Deletes an account. A person must type the command twice in a row. */
   async #delete(id: string, awaitingConfirmation: string | null): Promise<LineOutcome> {
-    if (this.#output.mode === 'script' || id === awaitingConfirmation) return this.#send(`5|${id}`, 'reply');
+    if (this.#output.mode === 'script' || id === awaitingConfirmation)
+      return this.#send(requestLine('delete-account', id), 'reply');
     this.#deletionToConfirm = id;
     this.#output.printError(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
     return 'not-sent';

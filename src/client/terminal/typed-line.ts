@@ -1,6 +1,7 @@
 import { parsePositive, parseWhole } from '../../base/whole-number.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { nameOfId } from '../../chat/text/account-ids.ts';
+import { requestLine } from '../request-lines.ts';
 import { accountId } from '../requests.ts';
 import { findForm, type KnownForm } from './slash-commands.ts';
 import type { SlashCommand } from '../../chat/rules/slash-command.ts';
@@ -159,7 +160,7 @@ const findById: ArgumentContext['find'] = (word) => parsePositive(word ?? '') ??
 
 function readText(text: string, conversation: string | null): TypedLine {
   if (conversation === null) return invalidLine('No conversation is open. Type /to NAME first, or /help.');
-  return { kind: 'send', line: `3|${conversation}|${text}`, show: 'delivery' };
+  return { kind: 'send', line: requestLine('send', conversation, text), show: 'delivery' };
 }
 
 function commandLine(line: string): TypedLine {

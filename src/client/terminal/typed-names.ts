@@ -1,6 +1,7 @@
 import { ambiguityText, nameResolver, readLeadingName, type NameResolver } from '../../chat/text/names.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readPerson } from '../people.ts';
+import { requestLine } from '../request-lines.ts';
 import { readRoom } from '../rooms.ts';
 import { findForm } from './slash-commands.ts';
 
@@ -64,7 +65,9 @@ async function resolverFor(text: string, request: Request): Promise<NameResolver
 
   // A search for a short word may fill its page before it reaches the account with that name. So that
   // account is also requested directly, with `@`.
-  const queries = isRoom ? ['rooms'] : [`people|${firstWord}`, `people|@${firstWord}`];
+  const queries = isRoom
+    ? [requestLine('rooms')]
+    : [requestLine('people', firstWord), requestLine('people', `@${firstWord}`)];
   const replies = await Promise.all(queries.map(request));
 
   const lines = replies.flatMap((reply) => (reply?.code === 'ok' ? reply.lines : []));
