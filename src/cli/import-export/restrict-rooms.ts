@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { idOfName } from '../../chat/text/account-ids.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { NO_OWNER, lastMemberOf, type Exposure } from '../../import-export/access.ts';
 import { addMembers } from '../../import-export/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
@@ -44,23 +45,22 @@ export async function restrictRooms(
 
   try {
     const { account, password } = await cluster.addTemporaryAccount(name, `${TEMPORARY_ORIGIN} ${name}`);
-    // Log in (command `0`) with the one-time password, and replace it with a random one. An account's ID is
-    // its name followed by `123`.
-    await client.command(`0|${idOfName(name)}|${password}|${randomBytes(18).toString('hex')}`);
+    // Log in with the one-time password, and replace it with a random one.
+    await client.command(requestLine('log-in', idOfName(name), password, randomBytes(18).toString('hex')));
 
     for (const exposure of rooms) {
       const { room, access, isOpen, isWritable } = exposure;
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);
-      if (isOpen) await client.command(`room|${room.name}|entry|invited`);
+      if (isOpen) await client.command(requestLine('room', room.name, 'entry', 'invited'));
       // An outsider who is only invited loses the invitation (rank `none`). A member is removed.
       for (const outsider of removable(exposure))
         await client.command(
           access.invited.includes(outsider.account)
-            ? `rank|${room.name}|${outsider.name}|none`
-            : `remove|${room.name}|${outsider.name}`,
+            ? requestLine('rank', room.name, outsider.name, 'none')
+            : requestLine('remove', room.name, outsider.name),
         );
-      if (isWritable) await client.command(`room|${room.name}|writes|nobody`);
-      await client.command(`leave|${room.name}`);
+      if (isWritable) await client.command(requestLine('room', room.name, 'writes', 'nobody'));
+      await client.command(requestLine('leave', room.name));
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shellCommand } from '../../base/shell-command.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { EXIT, coloursFor, withoutColours } from '../output.ts';
 import { formatLogLine } from '../node/node-log.ts';
 import { onStopSignals } from '../process-end.ts';
@@ -385,17 +386,17 @@ export class DemoSender {
   }
 
   /**
-   * Creates the account, with command `1`.
+   * Creates the account.
    * @throws if the cluster refuses.
    */
   async signUp(): Promise<void> {
-    const { code, text } = await this.#client.send(`1|${this.name}`);
+    const { code, text } = await this.#client.send(requestLine('create-account', this.name));
     if (code !== 'ok') throw new Error(`${this.name} cannot join: ${text}`);
   }
 
-  /** Sends one direct message, with command `3`. Resolves with its text once it is acknowledged. */
+  /** Sends one direct message. Resolves with its text once it is acknowledged. */
   async sendOnce(text: string): Promise<string> {
-    const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
+    const answer = await this.#client.send(requestLine('send', this.#recipient, text));
     if (answer.code !== 'ok') throw new Error(`${this.name} cannot send: ${answer.text}`);
     return text;
   }
@@ -419,7 +420,7 @@ export class DemoSender {
     for (let count = 1; count <= MAX_MESSAGES && !this.#isStopping; count += 1) {
       const text = `message ${count} of ${this.name}`;
       this.sent.add(text);
-      const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
+      const answer = await this.#client.send(requestLine('send', this.#recipient, text));
       if (answer.code === 'ok') {
         this.acknowledged.add(text);
         this.acknowledgedAt.push(performance.now());
@@ -449,13 +450,12 @@ export class Reader {
 
   /** Creates the account. @throws if the cluster refuses. */
   async signUp(): Promise<void> {
-    await this.#sendOrThrow(`1|${this.#name}`);
+    await this.#sendOrThrow(requestLine('create-account', this.#name));
   }
 
   /** Logs in, and resolves once the last sent message, which has this text, is received. */
   async readUntil(lastText: string): Promise<void> {
-    // The login takes an account's ID, which is its name followed by `123`.
-    await this.#sendOrThrow(`0|${idOfName(this.#name)}`);
+    await this.#sendOrThrow(requestLine('log-in', idOfName(this.#name)));
     await new Promise<void>((resolve) => {
       this.#onReceived = () => {
         if (this.received.some(({ text }) => text === lastText)) resolve();

@@ -1,4 +1,5 @@
 import { idOfName } from '../../chat/text/account-ids.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { wait } from '../pipe/connection.ts';
 import type { ChatReply } from './chat-link.ts';
 import { errorText } from './error-text.ts';
@@ -107,7 +108,7 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
   if (awayWord === undefined)
     return session.reply('447', 'Your nick is your account name. Use /setname to change your display name');
 
-  const reply = yield* request(session, `profile|away|${awayWord.toLowerCase()}`);
+  const reply = yield* request(session, requestLine('profile', 'away', awayWord.toLowerCase()));
   if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
   return session.reply('447', `Your nick stays ${name}, because it is your account name`);
 }
@@ -142,7 +143,7 @@ function* replaceTemporary(session: IrcSession, temporary: Person, login: Flow<C
   // the new account is already in. That account then joins the other rooms.
   const joinedRooms = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
   for (const room of rooms.all) if (joinedRooms.has(room.toLowerCase())) rooms.forget(room, mask);
-  for (const room of rooms.all) yield* request(session, `join|${room}`);
+  for (const room of rooms.all) yield* request(session, requestLine('join', room));
 
   yield* wait<void>((done) => session.endTemporary(temporary, `is ${session.nick} now`, done));
   return reply;
@@ -223,8 +224,7 @@ export function* createAccount(
   if (person !== null) return sendReply(yield* makePermanent(session, person, password));
 
   yield* waitUntilCaughtUp(session);
-  // Pipe command `1` creates an account.
-  const created = yield* requestWithRetries(session, `1|${name}|${password}`);
+  const created = yield* requestWithRetries(session, requestLine('create-account', name, password));
   if (created.code !== 'ok') return sendReply(created);
 
   const attached = yield* registration.attach({ account: name, device: '', password });
@@ -241,7 +241,7 @@ export function* createAccount(
 function* makePermanent(session: IrcSession, temporary: Person, password: string): Flow<ChatReply> {
   const { context } = session;
   // The empty field is the old password.
-  const reply = yield* requestWithRetries(session, `password||${password}`);
+  const reply = yield* requestWithRetries(session, requestLine('password', '', password));
   if (reply.code !== 'ok') return reply;
 
   // The connection keeps its client ID. That ID can be derived from the nick, so the account's next client
@@ -250,6 +250,6 @@ function* makePermanent(session: IrcSession, temporary: Person, password: string
   context.records.forget(temporary.name);
   context.localClients.notifyRegistered(temporary.name);
   context.otherNodes.broadcast({ kind: 'account', name: temporary.name });
-  session.requestInBackground('welcome');
+  session.requestInBackground(requestLine('welcome'));
   return reply;
 }

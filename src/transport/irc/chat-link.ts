@@ -6,6 +6,7 @@
 
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { readNotice } from '../../client/notices.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { redactQuietDeletions } from './quiet-deletions.ts';
 import type { IrcSession } from './session.ts';
 
@@ -186,9 +187,8 @@ export class ChatLink implements ChatListener {
    */
   endTemporary(name: string, onDeleted: () => void = () => undefined): void {
     this.#onPush = () => undefined;
-    // Pipe command `6` acknowledges messages up to an ID, and `5` deletes an account.
-    this.request(`6|${Number.MAX_SAFE_INTEGER}`, () => undefined);
-    this.request(`5|${idOfName(name)}`, () => {
+    this.request(requestLine('acknowledge', Number.MAX_SAFE_INTEGER), () => undefined);
+    this.request(requestLine('delete-account', idOfName(name)), () => {
       this.end();
       onDeleted();
     });

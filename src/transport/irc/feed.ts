@@ -13,6 +13,7 @@
 import { roomEventIn } from '../../chat/text/room-events.ts';
 import { NO_MESSAGE, messageId, type MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { parseConversationLine } from '../../client/server-line.ts';
 import { withoutYielding } from '../../base/work.ts';
 import { profileOf, conversationLines } from './conversation-lines.ts';
@@ -84,13 +85,13 @@ export class Feed {
 
   /**
    * Gives the client time to fetch the messages in its mailbox, which are not acknowledged meanwhile. If the
-   * mailbox has none, acknowledges everything up to `upTo` at once, with pipe command `6`.
+   * mailbox has none, acknowledges everything up to `upTo` at once.
    */
   #awaitFetch(upTo: number): void {
     const session = this.#session;
     const ids = session.views.unreceived(session.account).filter((id) => id <= upTo);
     const [first] = ids;
-    if (first === undefined) return session.requestInBackground(`6|${upTo}`);
+    if (first === undefined) return session.requestInBackground(requestLine('acknowledge', upTo));
 
     this.#unfetched = { ids: new Set(ids), dueAtMs: session.context.clock.nowMs() + FETCH_WITHIN_MS };
     // An acknowledgement covers all earlier lines. So none may reach `first` until `#showUnfetched` ends.

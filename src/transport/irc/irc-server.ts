@@ -10,6 +10,7 @@ import { TLSSocket } from 'node:tls';
 import { duplexPair, type Duplex } from 'node:stream';
 import type { QueueMeter } from '../../base/meters.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
 import type { PipeListener } from '../pipe/pipe-context.ts';
@@ -206,9 +207,9 @@ export class IrcServer {
     pipe.accept({ stream: serviceSide, tcp, listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
 
-    // Pipe command `5` deletes the account, which requires that it has no undelivered messages. So command
-    // `4` reads them first.
-    for (const name of names) toChat.write(`4|${idOfName(name)}\n5|${idOfName(name)}\n`);
+    // Only an account without undelivered messages can be deleted, so these are read first.
+    for (const id of names.map(idOfName))
+      toChat.write(`${requestLine('read-mailbox', id)}\n${requestLine('delete-account', id)}\n`);
     toChat.end();
   }
 

@@ -1,5 +1,6 @@
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { wait } from '../pipe/connection.ts';
 import type { ChatReply } from './chat-link.ts';
 import { errorText } from './error-text.ts';
@@ -311,12 +312,14 @@ export class Registration {
   *createTemporary(nick: string): Flow<ChatReply> {
     const session = this.#session;
     const { context } = session;
-    const helloReply = yield* requestWithRetries(session, `hello|${temporaryId(context, nick)}|1|device`);
+    const helloReply = yield* requestWithRetries(
+      session,
+      requestLine('hello', temporaryId(context, nick), 1, 'device'),
+    );
     if (helloReply.code !== 'ok') return helloReply;
     session.links.first.becomeClient(1);
 
-    // Pipe command `1` creates an account.
-    const created = yield* request(session, `1|${nick}`);
+    const created = yield* request(session, requestLine('create-account', nick));
     context.counts.countLogin(created.code);
     if (created.code !== 'ok') return created;
 

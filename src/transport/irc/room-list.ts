@@ -11,6 +11,7 @@ import type { ConversationIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
 import { mapInSteps } from '../../chat/views/in-steps.ts';
+import { requestLine } from '../../client/request-lines.ts';
 import { accountOf, awayText, nickOf, profileOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
 import { wrapWords, type ServerLine } from './irc-line.ts';
@@ -416,7 +417,7 @@ export class PresenceWatch {
   subscribe(): void {
     if (this.#isSubscribed || this.#session.person === null) return;
     this.#isSubscribed = true;
-    this.#session.requestInBackground('who|on');
+    this.#session.requestInBackground(requestLine('who', 'on'));
   }
 
   /** Handles the chat's notice that a user went online or offline. */

@@ -10,6 +10,7 @@
 
 import { parseWhole } from '../../../base/whole-number.ts';
 import type { PublicProfile } from '../../../chat/views/people-views.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
 import { HOST, NETWORK, accountNamed } from '../irc-context.ts';
 import { firstCharacters, fromIrc, wrapWords } from '../irc-line.ts';
@@ -261,7 +262,7 @@ function sendLastQuit(session: IrcSession, name: string, profile: PublicProfile)
 
 function away(session: IrcSession, [text = '']: readonly string[]): void {
   const cleanText = firstCharacters(profileText(text), MAX_AWAY_CHARACTERS);
-  session.request(`profile|away|${cleanText}`, (reply) => {
+  session.request(requestLine('profile', 'away', cleanText), (reply) => {
     if (reply.code !== 'ok') refuse(session, reply.code, session.nick, errorText(reply));
     else if (cleanText === '') session.reply('305', 'You are no longer marked as being away');
     else session.reply('306', 'You have been marked as being away');
@@ -270,7 +271,7 @@ function away(session: IrcSession, [text = '']: readonly string[]): void {
 
 function setName(session: IrcSession, [text = '']: readonly string[]): void {
   const cleanText = profileText(text);
-  session.request(`profile|name|${cleanText}`, (reply) => {
+  session.request(requestLine('profile', 'name', cleanText), (reply) => {
     if (reply.code !== 'ok') session.fail('SETNAME', 'INVALID_REALNAME', errorText(reply));
     else if (session.capabilities.has('setname'))
       session.answer({

@@ -1,5 +1,6 @@
 import { isMailAddress } from '../../../chat/text/mail-addresses.ts';
 import { idOfName } from '../../../chat/text/account-ids.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_HINT } from '../accounts.ts';
 import { errorText } from '../error-text.ts';
 import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
@@ -188,7 +189,8 @@ function setPassword({ session, say, words }: ServiceCall): void {
   if (!/^PASS(WORD|WD)?$/i.test(setting)) say('Only the password can be set here: SET PASSWORD old new');
   else if (current === undefined || chosen === undefined || others.length > 0)
     say('Type your current password and the new one: SET PASSWORD old new');
-  else session.request(`password|${current}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
+  else
+    session.request(requestLine('password', current, chosen), (reply) => say(capitalize(errorText(reply))));
 }
 
 const capitalize = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
@@ -351,7 +353,7 @@ function startGroupConversation({ session, say, words }: ServiceCall): void {
   else if (words.length === 1)
     say(`A group conversation needs at least three people. For one, type /msg ${words[0] ?? ''}`);
   else
-    session.request(`talk|${words.join(',')}`, (reply) => {
+    session.request(requestLine('talk', words.join(',')), (reply) => {
       const name = parseFields(reply.lines[0] ?? '').get('room');
       if (reply.code !== 'ok' || name === undefined) say(capitalize(errorText(reply)));
       else {
@@ -364,7 +366,7 @@ function startGroupConversation({ session, say, words }: ServiceCall): void {
 function setRoom({ session, say, words: [room = '', setting = '', name = ''] }: ServiceCall): void {
   if (!/^(FOUNDER|OWNER)$/i.test(setting) || name === '')
     say('Use /mode, /topic and /invite to configure a room. To transfer it: SET #room FOUNDER nick');
-  else session.requestAndEcho(`owner|${room}|${name}`, (reply) => say(capitalize(errorText(reply))));
+  else session.requestAndEcho(requestLine('owner', room, name), (reply) => say(capitalize(errorText(reply))));
 }
 
 const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
