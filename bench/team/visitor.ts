@@ -3,6 +3,7 @@
  * colleagues with plain connections. No other page may be open, because all traffic counts as this one's.
  */
 
+import { requestLine } from '../../src/client/request-lines.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import type { Page } from '../../test/web/chat/reload/page.ts';
 import { connectTo, type PlainConnection } from '../history/plain-connection.ts';
@@ -40,7 +41,7 @@ export class Visitor {
     this.#storages = page.storages;
     try {
       await page.session.createAccount({ account: NAME, displayName: '' }, '', '');
-      for (const room of ROOMS) await page.session.request(`join|${room}`);
+      for (const room of ROOMS) await page.session.request(requestLine('join', room));
       await this.#untilRest();
     } finally {
       page.close();

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { rawLine } from '../../../src/client/request-lines.ts';
 import { formatAddress } from '../../../src/config/address.ts';
 import { DEATHS, takeDown } from '../../support/deaths.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
@@ -85,7 +86,7 @@ it.each(DEATHS)('fifty pages at one address leave a %s node, unrefused and in on
   const returns = pages.map(async ({ session }) => {
     const reload = vi.spyOn(session.annotations, 'reload');
     await until('a page has returned', () => reload.mock.calls.some(([name]) => name === undefined));
-    await session.request('quota');
+    await session.request(rawLine('quota'));
   });
   Object.assign(route, { node: second, headers: OFFICE, sockets: [] });
   await takeDown(cluster, first, death);

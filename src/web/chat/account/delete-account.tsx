@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { ssoProviderName } from '../session/page-parameters.ts';
@@ -40,11 +41,10 @@ export function PendingDeletion(props: DeleteAccountProps): JSX.Element | null {
 /** Deletes the user's own account, after their password and a confirmation. */
 function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
   const password = useCurrentPassword(chat);
-  const [problem, setProblem] = useState('');
   const [isAwaitingSignIn, setIsAwaitingSignIn] = useState(false);
 
   const reset = (): void => {
-    setProblem('');
+    password.setProblem('');
     setIsAwaitingSignIn(false);
   };
 
@@ -52,11 +52,11 @@ function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
     if (password.isBusy) return;
 
     reset();
-    const outcome = await password.run((typed) => sendWithSignIn(chat, `5|${chat.state.account?.id}`, typed));
-    if (outcome.kind === 'done') return onDeleted();
-
-    setProblem(outcome.why);
-    setIsAwaitingSignIn(needsSignIn(outcome));
+    const outcome = await password.run((typed) =>
+      sendWithSignIn(chat, requestLine('delete-account', chat.state.account?.id ?? ''), typed),
+    );
+    if (outcome.kind === 'done') onDeleted();
+    else setIsAwaitingSignIn(needsSignIn(outcome));
   };
 
   // Enter in the password's field deletes nothing.
@@ -64,7 +64,7 @@ function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
     <>
       <form class="passwords" onSubmit={(event) => event.preventDefault()}>
         {password.field}
-        <Problem text={problem} />
+        <Problem text={password.problem} />
         <div class="form-actions">
           <ConfirmButton
             variant="button danger"
@@ -78,7 +78,7 @@ function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
       </form>
       {isAwaitingSignIn && (
         <div class="passwords">
-          <SignInAgain {...chat} purpose={{ kind: 'delete', name: '' }} onDone={reset} />
+          <SignInAgain {...chat} purpose={{ kind: 'delete' }} onDone={reset} />
         </div>
       )}
     </>

@@ -7,6 +7,7 @@
 
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { accountId } from '../../../client/requests.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
@@ -16,8 +17,9 @@ import {
   completeSsoLogin,
   forceSsoPrompt,
   forgetSsoPurpose,
-  ssoPurposeName,
+  ssoSubject,
   takeSsoProof,
+  type SsoProof,
 } from '../session/sso-login.ts';
 import { Field, Problem } from '../ui/elements.tsx';
 import { problemWithName, type SignInState } from './sign-in-state.ts';
@@ -31,7 +33,7 @@ interface LinkAccountProps {
 export function LinkAccount({ session, form }: LinkAccountProps): JSX.Element {
   const [proof, setProof] = useState(() => (hasSsoTicket() ? takeSsoProof() : null));
   // A user who came by the password has named the account already.
-  const [asksForName] = useState(() => proof !== null && ssoPurposeName('link') === null);
+  const [asksForName] = useState(() => proof !== null && ssoSubject('link') === null);
   const [isUndecided, setIsUndecided] = useState(asksForName);
   const { account } = form.parsedName;
   const provider = ssoProviderName() ?? '';
@@ -42,11 +44,13 @@ export function LinkAccount({ session, form }: LinkAccountProps): JSX.Element {
     else if (asksForName) element.current?.querySelector('input')?.focus();
   }, [proof, isUndecided]);
 
-  const link = async (): Promise<SignInOutcome> => {
+  const link = async (proof: SsoProof): Promise<SignInOutcome> => {
     const nameProblem = problemWithName(form.typed.name, account);
     if (nameProblem !== null) return { kind: 'refused', why: nameProblem };
 
-    const outcome = await session.loginWith(`link|${proof}|${accountId(account)}|${form.typed.password}`);
+    const outcome = await session.loginWith(
+      requestLine('link', ...proof, accountId(account), form.typed.password),
+    );
     if (outcome.kind !== 'refused') {
       forceSsoPrompt(false);
       return outcome;
@@ -60,7 +64,7 @@ export function LinkAccount({ session, form }: LinkAccountProps): JSX.Element {
 
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (proof !== null) void form.attempt(link);
+    if (proof !== null) void form.attempt(() => link(proof));
   };
 
   const cancel = (): void => {
@@ -99,7 +103,7 @@ export function LinkAccount({ session, form }: LinkAccountProps): JSX.Element {
     <form class="fields" ref={element} onSubmit={submit}>
       <p role="status">{say(proof === null ? atProvider : byPassword, { account, name: provider })}</p>
       {proof === null ? (
-        <SsoButton provider={provider} purpose={{ kind: 'link', name: account }} />
+        <SsoButton provider={provider} purpose={{ kind: 'link', subject: account }} />
       ) : (
         <>
           {asksForName ? (

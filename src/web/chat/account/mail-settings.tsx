@@ -1,7 +1,15 @@
-/* The user's email address. An address takes effect once the user opens the link sent to it. */
+/*
+ * The user's email address. An address takes effect once the user opens the link sent to it.
+ *
+ * The cluster may refuse a change until the user has signed in again:
+ * - With a password, `sendWithSignIn` uses the one in the form, and repeats the command.
+ * - Otherwise the form offers single sign-on, which leaves the page. After the return, `PendingAddress`
+ *   repeats the command.
+ */
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, Outcome } from '../session/chat-session.ts';
 import { pendingAddress } from '../session/sso-login.ts';
@@ -31,8 +39,9 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
   /** What the user has typed; null while the field still shows the saved address. */
   const [typed, setTyped] = useState<string | null>(null);
   const [status, setStatus] = useState<StatusMessage | null>(null);
-  /** The address that waits for a single sign-on. */
-  const [waiting, setWaiting] = useState<string | null>(null);
+  /** The address that was refused for lack of a recent sign-in; null if there is none. */
+  const [awaitingSignIn, setAwaitingSignIn] = useState<string | null>(null);
+  const shownAddress = typed ?? state.ownAccount.mail;
 
   useEffect(() => {
     // Reloads on focus, because the confirmation link opens in another tab.
@@ -46,19 +55,20 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
     if (password.isBusy) return;
 
     setStatus(null);
-    const mail = (typed ?? state.ownAccount.mail).trim();
-    const outcome = await password.run((it) =>
-      sendWithSignIn({ state, session }, `mail|${mail}`, it, onSignedIn),
+    const mail = shownAddress.trim();
+    const outcome = await password.run((currentPassword) =>
+      sendWithSignIn({ state, session }, requestLine('mail', mail), currentPassword, onSignedIn),
     );
+
     setStatus(statusOf(outcome, mail));
-    setWaiting(needsSignIn(outcome) ? mail : null);
+    setAwaitingSignIn(needsSignIn(outcome) ? mail : null);
     if (outcome.kind === 'done') await session.lists.load();
   };
 
   // The provider must not lead back to an address that the field no longer shows.
   const onInput = (text: string): void => {
     setTyped(text);
-    setWaiting(null);
+    setAwaitingSignIn(null);
   };
 
   return (
@@ -70,19 +80,19 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
           label={say('mailAddress')}
           type="email"
           autocomplete="email"
-          value={typed ?? state.ownAccount.mail}
+          value={shownAddress}
           onInput={onInput}
         />
         {password.field}
         <Status status={status} />
         <FormActions isBusy={password.isBusy} />
       </form>
-      {waiting !== null && (
+      {awaitingSignIn !== null && (
         <div class="passwords">
           <SignInAgain
             state={state}
             session={session}
-            purpose={{ kind: 'mail', name: waiting }}
+            purpose={{ kind: 'mail', subject: awaitingSignIn }}
             onDone={onSignedIn}
           />
         </div>
@@ -101,7 +111,7 @@ export function PendingAddress({ session }: Pick<ChatProps, 'session'>): JSX.Ele
 
   useEffect(() => {
     if (mail === null) return;
-    void session.command(`mail|${mail}`).then(async (outcome) => {
+    void session.command(requestLine('mail', mail)).then(async (outcome) => {
       setStatus(statusOf(outcome, mail));
       await session.lists.load();
     });

@@ -6,10 +6,17 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { hasSsoTicket, ssoProviderName } from '../session/page-parameters.ts';
-import { completeSsoLogin, forgetSsoPurpose, ssoPurposeName, takeSsoProof } from '../session/sso-login.ts';
+import {
+  completeSsoLogin,
+  forgetSsoPurpose,
+  ssoSubject,
+  takeSsoProof,
+  type SsoProof,
+} from '../session/sso-login.ts';
 import { Store } from '../session/store.ts';
 import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { Dialog, Problem } from '../ui/elements.tsx';
@@ -18,9 +25,9 @@ import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
 /** The outcome, which the sidebar shows; null if there is none, or it was dismissed. */
 export const signOnResult = new Store<(StatusMessage & { readonly isTicketExpired?: boolean }) | null>(null);
 
-async function complete(session: ChatSession, proof: string, password?: string): Promise<void> {
+async function complete(session: ChatSession, proof: SsoProof, password?: string): Promise<void> {
   const name = ssoProviderName() ?? '';
-  const success = ssoPurposeName('unenrol') === null ? say('signedInWith', { name }) : say('factorIsOff');
+  const success = ssoSubject('unenrol') === null ? say('signedInWith', { name }) : say('factorIsOff');
 
   const outcome = await completeSsoLogin(session, proof, password);
   signOnResult.change(() =>
@@ -36,12 +43,12 @@ async function needsPassword(session: ChatSession): Promise<boolean> {
   if (state.ownAccount.isSsoLinked || !hasUsablePassword(state)) return false;
 
   // Only an account without a password passes an empty `verify`.
-  return (await session.request('verify')).code !== 'ok';
+  return (await session.request(requestLine('verify'))).code !== 'ok';
 }
 
 export function ReturnFromProvider({ state, session }: ChatProps): JSX.Element | null {
   /** The proof of the single sign-on that waits for the password. */
-  const [waiting, setWaiting] = useState<string | null>(null);
+  const [waiting, setWaiting] = useState<SsoProof | null>(null);
 
   // A ticket in the address means that the user has just come back from the provider.
   useEffect(() => {
@@ -73,19 +80,16 @@ interface LinkDialogProps extends ChatProps {
 
 function LinkDialog({ state, session, onPassword, onClose }: LinkDialogProps): JSX.Element {
   const password = useCurrentPassword({ state, session });
-  const [problem, setProblem] = useState('');
   const name = ssoProviderName() ?? '';
 
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (password.isBusy) return;
 
-    setProblem('');
-    const outcome = await password.run(async (typed) => {
+    await password.run(async (typed) => {
       onPassword(typed);
       return { kind: 'done' };
     });
-    if (outcome.kind === 'refused') setProblem(outcome.why);
   };
 
   return (
@@ -93,7 +97,7 @@ function LinkDialog({ state, session, onPassword, onClose }: LinkDialogProps): J
       <form class="passwords" onSubmit={(event) => void submit(event)}>
         <p>{say('linkByPassword', { account: state.account?.name ?? '', name })}</p>
         {password.field}
-        <Problem text={problem} />
+        <Problem text={password.problem} />
         <FormActions label={say('linkAndSignIn')} isBusy={password.isBusy} />
       </form>
     </Dialog>

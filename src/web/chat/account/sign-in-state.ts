@@ -21,7 +21,7 @@ import {
   mayHaveAccount,
 } from '../session/page-parameters.ts';
 import { interruptedSignUp } from '../session/sign-up.ts';
-import { completeSsoLogin, forgetSsoPurpose, ssoPurposeName } from '../session/sso-login.ts';
+import { completeSsoLogin, forgetSsoPurpose, ssoSubject } from '../session/sso-login.ts';
 import { Store, useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { refuseWeakPassword } from './new-password.ts';
@@ -95,7 +95,7 @@ export function useSignIn(tab: Tab): SignInState {
   const [interruptedName] = useState(() => interruptedSignUp()?.name);
   const [typed, setTyped] = useState<Typed>(() => ({
     invitation: link?.code ?? '',
-    name: reset?.name ?? ssoPurposeName('link') ?? interruptedName ?? lastAccountName ?? '',
+    name: reset?.name ?? ssoSubject('link') ?? interruptedName ?? lastAccountName ?? '',
     account: '',
     mail: link?.mail ?? '',
     password: '',
@@ -192,13 +192,12 @@ export function useSignIn(tab: Tab): SignInState {
     return setsPassword ? check(typed.password, newName.account) : null;
   };
 
-  /** To set a new password while signing in, the password that is sent is `OLD|NEW` or `RESET_TOKEN|NEW`. */
   const sendForm = (): Promise<SignInOutcome> => {
     const { password, newPassword } = typed;
     if (mode === 'create') return createAccount();
     if (mode === 'reset-password' && reset !== null)
-      return session.signIn(reset.name, `${reset.ticket}|${newPassword}`);
-    if (mode === 'replace-password') return session.signIn(parsedName.account, `${password}|${newPassword}`);
+      return session.signIn(reset.name, reset.ticket, newPassword);
+    if (mode === 'replace-password') return session.signIn(parsedName.account, password, newPassword);
     return session.signIn(parsedName.account, password);
   };
 
@@ -271,7 +270,7 @@ interface Start {
 }
 
 /** Whether the user is linking an account, or may want to. A plain sign-on would create a second one. */
-const mayLink = (): boolean => ssoPurposeName('link') !== null || mayHaveAccount();
+const mayLink = (): boolean => ssoSubject('link') !== null || mayHaveAccount();
 
 function firstMode(
   { lastAccountName }: Tab,

@@ -5,6 +5,7 @@
 
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
@@ -30,11 +31,12 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
   const [changeCount, setChangeCount] = useState(0);
   const onChange = (): void => setChangeCount((count) => count + 1);
   useDebouncedEffect([state.people], PROFILES_SETTLE_MS, async () => onChange());
-  const ownerlessCount = useList(session, 'rooms', changeCount).lines?.length ?? 0;
+  const ownerlessCount =
+    useList(session, requestLine('administration', 'rooms'), changeCount).lines?.length ?? 0;
 
   // In a large chat, the page has the profiles of only some accounts. This list fills in the others, so that
   // every tab can show display names.
-  const { lines, problem } = useList(session, 'people', changeCount);
+  const { lines, problem } = useList(session, requestLine('administration', 'people'), changeCount);
   const accounts = useMemo(() => lines?.map(readAccount) ?? null, [lines]);
   const people = useMemo(() => withAccounts(state.people, accounts ?? []), [state.people, accounts]);
   const isLoading = lines === null && problem === '';

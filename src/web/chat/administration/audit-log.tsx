@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { readAuditEntry, type NameAt } from '../i18n/audit-entries.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
@@ -22,7 +23,7 @@ function entryOf(line: string, nameAt: NameAt): Entry {
 /** The Audit log tab, newest entry first. */
 export function AuditLog(props: TabProps & { readonly accounts: readonly Account[] | null }): JSX.Element {
   const { state, session, accounts } = props;
-  const list = useList(session, 'audit');
+  const list = useList(session, requestLine('administration', 'audit'));
 
   // Otherwise every incoming message would format up to 1,000 entries again.
   return useMemo(() => {

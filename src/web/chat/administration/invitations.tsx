@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { fieldReader } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
@@ -29,7 +30,7 @@ export function Invitations(tab: TabProps): JSX.Element {
   // A revocation does not reload the list. The invitation stays in it, to show the outcome.
   const [reloads, setReloads] = useState(0);
   const reload = (): void => setReloads((count) => count + 1);
-  const list = useList(tab.session, 'invitations', reloads);
+  const list = useList(tab.session, requestLine('administration', 'invitations'), reloads);
 
   const unsent = (list.lines ?? []).filter((line) => line.split('|')[1]?.includes('email=none')).length;
 
@@ -70,6 +71,11 @@ function entryOf(line: string, tab: TabProps): Entry {
     ...(emailText !== undefined && canSendEmail() ? [say(emailText)] : []),
   ];
 
-  const row = { title, details, question: say('confirmRevokeInvitation'), action: `revoke|${number}` };
+  const row = {
+    title,
+    details,
+    question: say('confirmRevokeInvitation'),
+    action: requestLine('admin', 'revoke', Number(number)),
+  };
   return { text: [title, ...details].join(' '), row: <RevocableRow key={number} {...row} {...tab} /> };
 }

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { shellCommand } from '../../../base/shell-command.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { parseFields } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
@@ -27,7 +28,7 @@ export function useSpaceWarning(
 
   const [lines, setLines] = useState<readonly string[]>([]);
   useAsyncEffect([session, isWanted, checkCount], async (isCurrent) => {
-    const reply = isWanted ? await session.request('administration|limits') : null;
+    const reply = isWanted ? await session.request(requestLine('administration', 'limits')) : null;
     if (reply?.code === 'ok' && isCurrent()) setLines(reply.lines);
   });
 
@@ -37,7 +38,7 @@ export function useSpaceWarning(
 
 /** Warns of the limits that are nearly reached. */
 export function NearLimits({ session }: Pick<ChatProps, 'session'>): JSX.Element | null {
-  const { lines } = useList(session, 'limits');
+  const { lines } = useList(session, requestLine('administration', 'limits'));
   if (lines === null || lines.length === 0) return null;
 
   return (

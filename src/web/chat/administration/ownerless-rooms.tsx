@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { fieldReader } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import { roomTitle, shownName } from '../model/names.ts';
@@ -39,7 +40,7 @@ function readRoom(line: string): OwnerlessRoom {
 
 /** The tab of the rooms without an owner. */
 export function OwnerlessRooms(tab: TabProps): JSX.Element {
-  const list = useList(tab.session, 'rooms');
+  const list = useList(tab.session, requestLine('administration', 'rooms'));
   const entryOf = (line: string): Entry => {
     const room = readRoom(line);
     return { text: `${room.name} ${room.title}`, row: <RoomRow key={room.name} room={room} {...tab} /> };
@@ -54,7 +55,9 @@ export function OwnerlessRooms(tab: TabProps): JSX.Element {
 
 /** The rooms of a person who was just deactivated. */
 export function RoomsOwnedBy({ name, ...tab }: TabProps & { readonly name: string }): JSX.Element | null {
-  const rooms = (useList(tab.session, 'rooms').lines ?? []).map(readRoom).filter((it) => it.owner === name);
+  const rooms = (useList(tab.session, requestLine('administration', 'rooms')).lines ?? [])
+    .map(readRoom)
+    .filter((it) => it.owner === name);
   const rows = rooms.map((room) => <RoomRow key={room.name} room={room} {...tab} />);
   return rows.length === 0 ? null : (
     <FollowUp text={say('roomsNeedOwner', { n: rows.length })} rows={rows} isNew />
@@ -68,7 +71,9 @@ function RoomRow({ room, ...tab }: TabProps & { readonly room: OwnerlessRoom }):
   const [isChoosing, setIsChoosing] = useState(false);
   const { run, isDone, outcome } = useAction(tab);
   const choose = (member: string): void =>
-    run(`owner|${name}|${member}`, () => say('ownsRoom', { name: shownName(people, member) }));
+    run(requestLine('admin', 'owner', name, member), () =>
+      say('ownsRoom', { name: shownName(people, member) }),
+    );
 
   const formerOwner = owner !== '' && say('formerOwner', { name: shownName(people, owner) });
   return (
@@ -93,7 +98,7 @@ function OwnerForm(
   props: TabProps & { readonly room: OwnerlessRoom; readonly onChoose: (member: string) => void },
 ): JSX.Element {
   const { state, session, room, onChoose } = props;
-  const { lines, problem } = useList(session, `members|${room.name}`);
+  const { lines, problem } = useList(session, requestLine('administration', 'members', room.name));
   const [chosen, setChosen] = useState('');
   useEffect(() => void session.people.ensure(lines?.slice(0, MAX_PROFILES) ?? []), [session, lines]);
 

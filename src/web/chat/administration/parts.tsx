@@ -6,6 +6,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import type { RequestLine } from '../../../client/request-lines.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
@@ -31,11 +32,11 @@ interface LoadedList {
   readonly problem: string;
 }
 
-/** Loads `administration|LIST`, and again whenever `version` changes. */
-export function useList(session: ChatSession, list: string, version = 0): LoadedList {
+/** Loads the lines of a query, and again whenever `version` changes. */
+export function useList(session: ChatSession, query: RequestLine, version = 0): LoadedList {
   const [loaded, setLoaded] = useState<LoadedList>({ lines: null, problem: '' });
-  useAsyncEffect([session, list, version], async (isCurrent) => {
-    const { code, lines, text } = await session.request(`administration|${list}`);
+  useAsyncEffect([session, query, version], async (isCurrent) => {
+    const { code, lines, text } = await session.request(query);
     if (isCurrent())
       setLoaded(code === 'ok' ? { lines, problem: '' } : { lines: null, problem: session.explain(text) });
   });
@@ -124,8 +125,8 @@ export function List({ list, entryOf, empty }: ListProps): JSX.Element {
 type OnDone = (reply: string, lines: readonly string[]) => string | Promise<string>;
 
 interface Action {
-  /** Sends `admin|ACTION`, unless another action is pending. */
-  readonly run: (action: string, onDone: OnDone) => void;
+  /** Sends the command, unless another action is pending. */
+  readonly run: (action: RequestLine, onDone: OnDone) => void;
   /** Whether the last action has succeeded. */
   readonly isDone: boolean;
   readonly clearOutcome: () => void;
@@ -150,13 +151,13 @@ export function useAction({ session, onChange }: TabProps): Action {
   }, [message]);
 
   const isBusy = useRef(false);
-  const send = async (action: string, onDone: OnDone): Promise<void> => {
+  const send = async (action: RequestLine, onDone: OnDone): Promise<void> => {
     if (isBusy.current) return;
     isBusy.current = true;
     trigger.current = document.activeElement;
     setMessage(null);
 
-    const { code, text, lines } = await session.request(`admin|${action}`);
+    const { code, text, lines } = await session.request(action);
     if (code === 'ok') setMessage({ kind: 'done', text: await onDone(text, lines) });
     else setMessage({ kind: 'refused', text: session.explain(text) });
 
@@ -235,8 +236,7 @@ interface RevocableRowProps extends TabProps {
   readonly details: readonly (string | false)[];
   /** The confirmation prompt. */
   readonly question: string;
-  /** The part of the command after `admin|`, such as `revoke|7`. */
-  readonly action: string;
+  readonly action: RequestLine;
 }
 
 /** A row with Revoke. It stays afterwards, to show the outcome. */

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useId, useMemo, useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { locale, say } from '../i18n/say.ts';
 import { matchPeople } from '../model/people-order.ts';
 import { DEBOUNCE_MS } from '../navigation/directory.tsx';
@@ -51,7 +52,7 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
 
   // Each action lengthens `changedNames`, which reloads the list. The person who was just deactivated may
   // have created a webhook since the tab was opened.
-  const webhooks = useList(session, 'webhooks', changedNames.length).lines;
+  const webhooks = useList(session, requestLine('administration', 'webhooks'), changedNames.length).lines;
 
   const sorted = useMemo(() => {
     const webhookBots = new Set(webhooks?.map((line) => hookIn(line).bot));

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { REVOKED_INVITATION } from '../../../base/released-phrases.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import { shownName } from '../model/names.ts';
 import { accountLabel } from '../model/roles.ts';
@@ -33,7 +34,7 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
   };
 
   /** Runs `ban` or `unban`, which are the protocol's words for deactivating and reactivating. */
-  const change = (action: string, sentence: 'nowDeactivated' | 'nowActive'): void => {
+  const change = (action: RequestLine, sentence: 'nowDeactivated' | 'nowActive'): void => {
     onAct();
     run(action, async (reply) => {
       await tab.session.people.refresh(name);
@@ -66,7 +67,11 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
               question={say('confirmPasswordLink', { name: shown })}
               yes={say('sendPasswordLink')}
               variant="plain"
-              onYes={() => run(`password-link|${name}`, () => say('passwordLinkSent', { name: shown }))}
+              onYes={() =>
+                run(requestLine('admin', 'password-link', name), () =>
+                  say('passwordLinkSent', { name: shown }),
+                )
+              }
             >
               {say('sendPasswordLink')}
               {forReaders}
@@ -76,7 +81,7 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
             type="button"
             class={isDeactivated ? '' : 'danger'}
             aria-expanded={isDeactivated ? undefined : isAsking}
-            onClick={() => (isDeactivated ? change(`unban|${name}`, 'nowActive') : ask())}
+            onClick={() => (isDeactivated ? change(requestLine('admin', 'unban', name), 'nowActive') : ask())}
           >
             {say(isDeactivated ? 'reactivate' : 'deactivate')}
             {forReaders}
@@ -89,7 +94,7 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
             question={say('confirmDeactivate', { name: shown })}
             label={say('deactivationReason')}
             button={say('deactivate')}
-            onSubmit={(reason) => change(`ban|${name}|${reason}`, 'nowDeactivated')}
+            onSubmit={(reason) => change(requestLine('admin', 'ban', name, reason), 'nowDeactivated')}
             onCancel={() => setIsAsking(false)}
           />
         </div>

@@ -4,6 +4,7 @@
  */
 
 import type { JSX } from 'preact';
+import { requestLine } from '../../../client/request-lines.ts';
 import { readHook, type Hook } from '../../../client/rooms.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
@@ -32,14 +33,14 @@ function entryOf(line: string, tab: TabProps): Entry {
     title,
     details,
     question: say('confirmRevokeWebhook', names),
-    action: `unhook|${room}|${name}`,
+    action: requestLine('admin', 'unhook', room, name),
   };
   return { text: `${title} ${by}`, row: <RevocableRow key={row.action} {...row} {...tab} /> };
 }
 
 /** The Webhooks tab. */
 export function Webhooks(tab: TabProps): JSX.Element {
-  const list = useList(tab.session, 'webhooks');
+  const list = useList(tab.session, requestLine('administration', 'webhooks'));
   return <List list={list} entryOf={(line) => entryOf(line, tab)} empty={say('noWebhooks')} />;
 }
 

@@ -5,6 +5,7 @@
 
 import type { JSX, RefObject } from 'preact';
 import { useContext, useRef, useState } from 'preact/hooks';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { language, say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
@@ -208,7 +209,11 @@ async function runEffect(submission: Submission, effect: Effect): Promise<void> 
  * Sends protocol lines. On success, it goes to the conversation `open`, if given. `''` is the list of
  * conversations.
  */
-async function sendCommands(submission: Submission, lines: readonly string[], open?: string): Promise<void> {
+async function sendCommands(
+  submission: Submission,
+  lines: readonly RequestLine[],
+  open?: string,
+): Promise<void> {
   const { session, setFeedback } = submission;
   setFeedback({ text: say('oneMoment') });
 
@@ -238,10 +243,10 @@ async function unmute(submission: Submission): Promise<void> {
   const [level, other] = isUnusual ? [unusual, usual] : [usual, unusual];
 
   setFeedback({ text: say('oneMoment') });
-  const outcome = await session.command(`notify|${conversation}|${level}`);
+  const outcome = await session.command(requestLine('notify', conversation, level));
   if (outcome.kind === 'refused') return fail(submission, outcome.why);
 
-  const chooseOther = (): void => void sendCommands(submission, [`notify|${conversation}|${other}`]);
+  const chooseOther = (): void => void sendCommands(submission, [requestLine('notify', conversation, other)]);
   setFeedback({
     text: `${say('notifyMeOf')} – ${say(LEVEL_LABELS[level])}`,
     button: { label: say(LEVEL_LABELS[other]), onClick: chooseOther },
@@ -321,7 +326,7 @@ async function confirmLeaving(submission: Submission): Promise<void> {
     text: leaveWarning(room, session.state.value, webhooks),
     button: {
       label: say('leave'),
-      onClick: () => void sendCommands(submission, [`leave|${conversation}`], ''),
+      onClick: () => void sendCommands(submission, [requestLine('leave', conversation)], ''),
     },
   });
 }

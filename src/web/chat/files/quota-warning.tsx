@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { NEAR_LIMIT_PERCENT, percentOf } from '../../../chat/text/near-limit.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { fieldReader } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import { contentOf, type Attachment } from '../model/attachment.ts';
@@ -16,7 +17,7 @@ interface QuotaWarningProps {
 export function QuotaWarning({ session, files }: QuotaWarningProps): JSX.Element | null {
   const [line, setLine] = useState('');
   useAsyncEffect([session, files.length], async (isCurrent) => {
-    const { lines } = await session.request('quota');
+    const { lines } = await session.request(requestLine('quota'));
     if (isCurrent()) setLine(lines[0] ?? '');
   });
 

@@ -3,6 +3,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LaterItem } from '../../../client/later.ts';
+import type { RequestLine } from '../../../client/request-lines.ts';
 import { Button } from '../../shared/controls.tsx';
 import { formatTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
@@ -15,6 +16,7 @@ import { useIsMounted } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Dialog, Icon, Problem } from '../ui/elements.tsx';
 import { Item, Menu, useMenuNotice } from '../ui/menu.tsx';
+import { useCommand } from '../ui/use-command.ts';
 import { ChangeDialog } from './timer-dialog.tsx';
 import { repeatText } from './when-fields.tsx';
 
@@ -29,7 +31,7 @@ export interface ItemActions {
   readonly session: ChatSession;
   readonly open: (sheet: Sheet) => void;
   /** Sends a command, and shows any refusal. */
-  readonly run: (command: string) => void;
+  readonly run: (command: RequestLine) => void;
 }
 
 /** Returns the actions for the controls of items, and the sheet to render if one is open. */
@@ -115,15 +117,14 @@ function useIsDropping(item: LaterItem, session: ChatSession): boolean {
 
 /** Asks before deleting a scheduled post, whose text exists nowhere else, or a whole repeat. */
 function DeleteDialog({ item, session, onClose }: SheetProps): JSX.Element {
-  const [problem, setProblem] = useState('');
+  const { problem, track } = useCommand(session);
   const isMounted = useIsMounted();
 
   const isBusy = useIsDropping(item, session);
   const drop = async (): Promise<void> => {
     if (isBusy) return;
-    const outcome = await session.command(dropCommand(item), isMounted);
-    if (outcome.kind === 'refused') setProblem(outcome.why);
-    else if (isMounted()) onClose();
+    const outcome = await track(session.command(dropCommand(item), isMounted));
+    if (outcome.kind === 'done' && isMounted()) onClose();
   };
 
   return (

@@ -3,6 +3,7 @@
 import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LaterItem } from '../../../client/later.ts';
+import type { RequestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import { LATER_ADDRESS, isRoom } from '../model/conversation.ts';
 import { groupLater, matchesFilter, needsAttention, type LaterFilter } from '../model/later.ts';
@@ -65,7 +66,7 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
   const waiting = useStore(session.unsent.shown).has(LATER_ADDRESS) ? state.outgoing : [];
   const unsent = [...state.refused, ...waiting].filter(({ to }) => to === IN_LATER);
 
-  const run = async (command: string): Promise<void> => {
+  const run = async (command: RequestLine): Promise<void> => {
     setProblem('');
     const outcome = await session.command(command, isMounted);
     if (outcome.kind === 'refused') setProblem(outcome.why);

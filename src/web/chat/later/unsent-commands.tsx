@@ -4,12 +4,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
+import { rawLine, requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import { RawText } from '../messages/text.tsx';
 import { DiscardButton } from '../messages/unsent-messages.tsx';
 import { withShownMentions } from '../model/edited-mentions.ts';
 import { hasTimePassed } from '../model/late-timers.ts';
-import { dropCommand } from '../model/later.ts';
+import { changeCommand, dropCommand } from '../model/later.ts';
 import { conversationName } from '../model/names.ts';
 import type { Outgoing, Refused } from '../model/outgoing.ts';
 import { initialWhen } from '../model/when.ts';
@@ -37,27 +38,27 @@ interface UnsentCommandProps extends ChatProps {
 /** A refused command that sets a timer, with what its dialog needs. */
 export interface RefusedTimer extends Pick<LaterItem, 'kind' | 'to' | 'message'> {
   readonly refused: Refused;
-  /** Returns the same command with another time, up to its text. */
-  readonly commandAt: (when: string) => string;
+  /** Returns the same command with another time and text. */
+  readonly commandFor: (when: string, text: string) => RequestLine;
 }
 
 /** Returns null for any other command, and for the change of an item that is gone. */
 function readTimer(refused: Refused, items: readonly LaterItem[]): RefusedTimer | null {
   const [verb, first = '', second = ''] = (refused.command ?? '').split('|');
-  if (verb === 'remind')
-    return {
-      refused,
-      kind: 'reminder',
-      to: '',
-      message: Number(second),
-      commandAt: (when) => `remind|${when}|${second}|`,
-    };
-
-  const commandAt = (when: string): string => `${verb}|${first}|${when}|`;
-  if (verb === 'schedule') return { refused, kind: 'post', to: first, message: 0, commandAt };
+  if (verb === 'remind') {
+    const message = Number(second);
+    const commandFor = (when: string, text: string) =>
+      requestLine(verb, when, message || '', escapeText(text));
+    return { refused, kind: 'reminder', to: '', message, commandFor };
+  }
+  if (verb === 'schedule') {
+    const commandFor = (when: string, text: string) => requestLine(verb, first, when, escapeText(text));
+    return { refused, kind: 'post', to: first, message: 0, commandFor };
+  }
 
   const item = verb === 'later-change' ? items.find(({ number }) => number === Number(first)) : undefined;
-  return item === undefined ? null : { ...item, refused, commandAt };
+  if (item === undefined) return null;
+  return { ...item, refused, commandFor: (when, text) => changeCommand(item, when, text) };
 }
 
 export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandProps): JSX.Element {
@@ -69,7 +70,7 @@ export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandP
 
   // A past time is always refused, unless the item has it already. A new reminder comes at once instead.
   const keepsTime = state.later.some(({ number, due }) =>
-    command.startsWith(`later-change|${number}|${due}|`),
+    command.startsWith(requestLine('later-change', number, due, '')),
   );
   const mayRetry = !hasTimePassed(command, Date.now()) || keepsTime || verb === 'remind';
   const timer = 'why' in unsent ? readTimer(unsent, state.later) : null;
@@ -77,7 +78,7 @@ export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandP
   const dismiss = (): void => session.sender.dismiss(unsent);
   const retry = (): void => {
     dismiss();
-    void session.command(command, () => false);
+    void session.command(rawLine(command), () => false);
   };
 
   return (
@@ -124,7 +125,7 @@ interface RefusedTimerDialogProps extends ChatProps {
 
 /** Sends a refused timer again, with another time. */
 export function RefusedTimerDialog({ timer, state, session, onClose }: RefusedTimerDialogProps): JSX.Element {
-  const { refused, kind, to, message, commandAt } = timer;
+  const { refused, kind, to, message, commandFor } = timer;
   const [shown] = useState(() => withShownMentions(refused.text, state.people, state.userGroups));
   const [text, setText] = useState(shown.text);
 
@@ -146,7 +147,7 @@ export function RefusedTimerDialog({ timer, state, session, onClose }: RefusedTi
       mayRepeat
       needsText={message === 0}
       onText={setText}
-      commandFor={(when, words) => commandAt(when) + escapeText(words)}
+      commandFor={commandFor}
     />
   );
 }

@@ -11,6 +11,7 @@ import { useContext, useState } from 'preact/hooks';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { contentOf, partsOf } from '../../../chat/text/whole-message.ts';
 import type { Reaction } from '../../../client/messages.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { FileTiles } from '../files/files.tsx';
@@ -103,7 +104,7 @@ function MessageContent(props: MessageProps): JSX.Element {
   const isReply = line.about > 0 && !isDeleted && position !== 'tile';
   const isChanging =
     !isDeleted && waiting.some((command) => parts.some(({ id }) => id === targetOf(command)));
-  const isBeingDeleted = isChanging && waiting.includes(`delete|${line.id}`);
+  const isBeingDeleted = isChanging && waiting.includes(requestLine('delete', line.id));
   const showsTools = !isDeleted && (isHovered || !CAN_HOVER);
   return (
     <li
@@ -230,7 +231,9 @@ function Reactions({
           key={reaction.emoji}
           type="button"
           class={
-            waiting.some((it) => it.endsWith(`react|${line.id}|${reaction.emoji}`)) ? 'waiting' : undefined
+            waiting.some((it) => it.endsWith(requestLine('react', line.id, reaction.emoji)))
+              ? 'waiting'
+              : undefined
           }
           disabled={!mayReact}
           aria-pressed={hasReacted(reaction, names.me)}

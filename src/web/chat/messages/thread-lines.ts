@@ -6,6 +6,7 @@
 
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { withQuoted, type ChatState } from '../model/chat-state.ts';
 import { lineInHistory, type Conversation } from '../model/conversation.ts';
@@ -90,11 +91,10 @@ function useFetchedThread(
       lines.push(...page);
     };
 
-    // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
-    let cursor: string | undefined = '';
-    while (cursor !== undefined) {
+    let cursor: string | undefined;
+    do {
       const reply = await session.request(
-        readRequest(session.state.value, conversation.name, `thread|${rootId}${cursor}`),
+        readRequest(session.state.value, conversation.name, requestLine('thread', rootId, cursor)),
       );
       // Without its first message, the cluster does not find the thread, which then has no lines.
       if (!isCurrent() || (reply.code !== 'ok' && reply.code !== 'not-found')) return;
@@ -102,8 +102,8 @@ function useFetchedThread(
       addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
       // The first load shows each page at once. A later one keeps the old list until it is complete.
       if (!isLoaded) setIds(lines.map(({ id }) => id));
-      cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
-    }
+      cursor = /^more\|(\d+)/.exec(reply.text)?.[1];
+    } while (cursor !== undefined);
 
     // The other files of the first message are not replies, so the cluster does not list them.
     const parts = lines[0] === undefined ? [] : partsOf(await loadMessage(session, lines[0]));

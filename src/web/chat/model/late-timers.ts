@@ -2,6 +2,7 @@
 
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
+import { rawLine, type RequestLine } from '../../../client/request-lines.ts';
 
 /** Matches a command that sets a timer. The groups are what precedes its time, and the time. */
 const TIMER_COMMAND = /^(remind\||(?:schedule|later-change)\|[^|]*\|)([^|]*)\|/;
@@ -17,9 +18,9 @@ export function hasTimePassed(command: string, nowMs: number): boolean {
  * Returns the command that delivers a new reminder at once, if the reply refuses it for being late; otherwise
  * null. A stored reminder would have arrived late too. Others read a post, so that waits for its author.
  */
-export function lateReminderCommand({ line, text }: ClientReply, nowMs: number): string | null {
+export function lateReminderCommand({ line, text }: ClientReply, nowMs: number): RequestLine | null {
   const isTooLate = line.startsWith('remind|') && refusalIn(text)?.reason === 'time-passed';
 
   // If only the cluster finds the time passed, this browser's clock is wrong, and the user must learn that.
-  return isTooLate && hasTimePassed(line, nowMs) ? line.replace(TIMER_COMMAND, '$1now|') : null;
+  return isTooLate && hasTimePassed(line, nowMs) ? rawLine(line.replace(TIMER_COMMAND, '$1now|')) : null;
 }

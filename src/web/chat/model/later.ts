@@ -5,6 +5,7 @@ import { MAX_NOTE_BYTES, builtInText, formatRepeat } from '../../../chat/text/la
 import { localTimeIn } from '../../../chat/text/quiet-hours.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { isRoom, isText, keyOf } from './conversation.ts';
@@ -112,10 +113,10 @@ export function savedLine(
   return isMemberOf(rooms.get(keyOf(line.conversation))) && !blocked.has(keyOf(line.from)) ? line : 'hidden';
 }
 
-export const dropCommand = ({ number }: LaterItem): string => `later-drop|${number}`;
+export const dropCommand = ({ number }: LaterItem): RequestLine => requestLine('later-drop', number);
 
-export const changeCommand = (item: LaterItem, when: string, text = item.text): string =>
-  `later-change|${item.number}|${when}|${escapeText(text)}`;
+export const changeCommand = (item: LaterItem, when: string, text = item.text): RequestLine =>
+  requestLine('later-change', item.number, when, escapeText(text));
 
 /** The changes of a timer that need no dialog, each with its label and the time to send. */
 export function quickChanges(

@@ -1,5 +1,6 @@
 /* The user's membership in rooms, and which rooms can be previewed, that is, read without joining them. */
 
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
@@ -26,5 +27,5 @@ export function mayPreview(state: Pick<ChatState, 'rooms'> & RoleState, name: st
 }
 
 /** Returns the request with which the user can read this conversation, such as `preview|pins|#lobby`. */
-export const readRequest = ({ conversations }: ChatState, name: string, query: string): string =>
-  conversations.get(keyOf(name))?.isPreview ? `preview|${query}` : query;
+export const readRequest = ({ conversations }: ChatState, name: string, query: RequestLine): RequestLine =>
+  conversations.get(keyOf(name))?.isPreview ? requestLine('preview', query) : query;

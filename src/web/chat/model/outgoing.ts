@@ -11,6 +11,7 @@
  * A new message has the prefix `seen|ID|`, and reads no line after that one. An earlier page's may lack it.
  */
 
+import { rawLine, requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { refusalSentence } from './conversation.ts';
 import { LOGIN_NEEDED } from '../../../chat/text/read-replies.ts';
 import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
@@ -46,7 +47,7 @@ export const isNewMessage = ({ changes, command }: Outgoing): boolean =>
   changes === undefined && command === undefined;
 
 /** A deletion or a reaction in the conversation `to`. */
-export const outgoingCommand = (to: string, command: string): Outgoing => ({
+export const outgoingCommand = (to: string, command: RequestLine): Outgoing => ({
   to,
   text: '',
   about: 0,
@@ -72,11 +73,11 @@ export interface Refused extends Outgoing {
 export type ConversationsById = Readonly<Record<number, string>>;
 
 /** Builds the protocol line that sends a text. */
-export function formatSendLine({ to, text, about, changes, isComment, command }: Outgoing): string {
-  if (command !== undefined) return command;
-  if (changes !== undefined) return `edit|${changes}|${escapeText(text)}`;
-  if (about > 0) return `${isComment === true ? 'comment' : 'reply'}|${about}|${escapeText(text)}`;
-  return `3|${to}|${escapeText(text)}`;
+export function formatSendLine({ to, text, about, changes, isComment, command }: Outgoing): RequestLine {
+  if (command !== undefined) return rawLine(command);
+  if (changes !== undefined) return requestLine('edit', changes, escapeText(text));
+  if (about > 0) return requestLine(isComment === true ? 'comment' : 'reply', about, escapeText(text));
+  return requestLine('send', to, escapeText(text));
 }
 
 /**
@@ -100,10 +101,13 @@ const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(withou
  */
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
   if (LATER_PREFIX.test(line))
-    return { ...outgoingCommand(IN_LATER, line), text: decodeDeviceText(line.replace(LATER_PREFIX, '')) };
+    return {
+      ...outgoingCommand(IN_LATER, rawLine(line)),
+      text: decodeDeviceText(line.replace(LATER_PREFIX, '')),
+    };
 
   const changedIn = conversationById[targetOf(line)];
-  if (changedIn !== undefined) return outgoingCommand(changedIn, line);
+  if (changedIn !== undefined) return outgoingCommand(changedIn, rawLine(line));
 
   // `kind` is the command, except in `files|reply=ID` and `files|comment=ID`, where it is the word before
   // `=`.

@@ -10,6 +10,7 @@ import {
   type NameResolver,
 } from '../../../chat/text/names.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { emptyState, type ChatState } from './chat-state.ts';
 import { isRoom } from './conversation.ts';
 import { supports, type Feature } from './features.ts';
@@ -21,7 +22,7 @@ import { preferActive } from './people-order.ts';
 export type Effect =
   | { readonly kind: 'post'; readonly text: string }
   /** Sends protocol lines, and then opens a conversation, if one is named. */
-  | { readonly kind: 'send'; readonly lines: readonly string[]; readonly open?: string }
+  | { readonly kind: 'send'; readonly lines: readonly RequestLine[]; readonly open?: string }
   /** Opens a conversation, and posts the text there unless it is empty. */
   | { readonly kind: 'message'; readonly to: string; readonly text: string }
   /** Adds people to the room, as its list of people does. */
@@ -61,7 +62,7 @@ interface SlashCommand {
 const SHRUG = String.raw`¯\_(ツ)_/¯`;
 const MAX_NAMES = 50;
 
-const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });
+const send = (...lines: readonly RequestLine[]): Effect => ({ kind: 'send', lines });
 /** Collapses whitespace, because a line break would end the protocol line. */
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
@@ -98,7 +99,7 @@ const forPeople =
 const parseInvite = forPeople(readRecipient, (names) => ({ kind: 'add', names }));
 const parseRemove = forPeople(
   (text, known) => readLeadingName(text, knownNames(known)),
-  (names, room) => send(...names.map((name) => `remove|${room}|${name}`)),
+  (names, room) => send(...names.map((name) => requestLine('remove', room, name))),
 );
 
 function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
@@ -107,7 +108,7 @@ function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | Amb
   if (candidates.length > 1) return ambiguousName(typed, candidates);
   // A room that the page does not know is tried as typed, if that is a valid name.
   const room = candidates[0] ?? addressIn(typed);
-  return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
+  return room === null ? null : { kind: 'send', lines: [requestLine('join', room)], open: room };
 }
 
 const parseMessage: SlashCommand['read'] = (rest, _, __, known) => {
@@ -118,13 +119,13 @@ const parseMessage: SlashCommand['read'] = (rest, _, __, known) => {
 
 /** Parses the duration of `/dnd`: `30`, `30m`, `2h` or `off`. The default is an hour. */
 function parseDnd(rest: string): Effect | null {
-  if (rest === 'off') return send('profile|quiet|');
+  if (rest === 'off') return send(requestLine('profile', 'quiet', ''));
   const [, count, unit] = /^(\d{1,4}) ?(m|min|h)?$/.exec(rest || '1h') ?? [];
   if (count === undefined) return null;
 
   const minutes = unit === 'h' ? Number(count) * 60 : Number(count);
   const end = new Date(Date.now() + minutes * MINUTE_MS);
-  return send(`profile|quiet|${end.toISOString()}`);
+  return send(requestLine('profile', 'quiet', end.toISOString()));
 }
 
 /** Rejects arguments to a command that takes none, because the user probably means another conversation. */
@@ -141,13 +142,13 @@ export const SLASH_COMMANDS = [
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
   { names: ['invite'], help: 'slashInvite', isForMembers: true, needsRoom: true, nameWords: MAX_NAMES, read: parseInvite },
   { names: ['remove', 'kick'], help: 'slashRemove', isForMembers: true, needsRoom: true, nameWords: MAX_NAMES, read: parseRemove },
-  { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${escapeText(inOneLine(rest))}`)) },
-  { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|none`)) },
+  { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(requestLine('topic', room, escapeText(inOneLine(rest))))) },
+  { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(requestLine('notify', conversation, 'none'))) },
   { names: ['unmute'], help: 'slashUnmute', read: (rest) => withoutArguments(rest, { kind: 'unmute' }) },
-  { names: ['status'], help: 'slashStatus', read: (rest) => send(`profile|status|${inOneLine(rest)}`) },
-  { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send('profile|away|')) },
+  { names: ['status'], help: 'slashStatus', read: (rest) => send(requestLine('profile', 'status', inOneLine(rest))) },
+  { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send(requestLine('profile', 'away', ''))) },
   { names: ['dnd', 'quiet'], help: 'slashDnd', read: parseDnd },
-  { names: ['nick'], help: 'slashNick', read: (rest) => (rest === '' ? null : send(`profile|name|${inOneLine(rest)}`)) },
+  { names: ['nick'], help: 'slashNick', read: (rest) => (rest === '' ? null : send(requestLine('profile', 'name', inOneLine(rest)))) },
   { names: ['help'], help: 'slashHelp', read: () => ({ kind: 'help' }) },
 ] as const satisfies readonly SlashCommand[];
 

@@ -8,6 +8,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { readRoom, type Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { GuestNotice } from '../composer/guest-notice.tsx';
@@ -68,8 +69,8 @@ function useRoomLookup(
   useEffect(() => {
     // The room may be new, and only the node knows the former address of a room that the user is not in.
     const profiles = mayBePerson ? session.findPeople(name.slice(1)) : null;
-    void Promise.all([session.request(`rooms|${name}`), session.lists.load(), profiles]).then(([{ lines }]) =>
-      setFromNode(lines.map((fields) => readRoom(fields).name)),
+    void Promise.all([session.request(requestLine('rooms', name)), session.lists.load(), profiles]).then(
+      ([{ lines }]) => setFromNode(lines.map((fields) => readRoom(fields).name)),
     );
   }, [session, name]);
 
@@ -140,7 +141,7 @@ interface JoinRoomProps {
   /** Whether the user was in the room while this view was open. */
   readonly wasMember: boolean;
   /** Sends the command that joins or creates the room. */
-  readonly onEnter: (command: string) => void;
+  readonly onEnter: (command: RequestLine) => void;
 }
 
 /**
@@ -170,7 +171,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
 
   const decline = (): void => {
     // `leave` declines an invitation. If that fails, the invitation stays in the list.
-    void session.command(`leave|${name}`);
+    void session.command(requestLine('leave', name));
     location.hash = '';
   };
 
@@ -182,12 +183,16 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
       {mayJoin && <GuestNotice to={[name]} session={session} isWriting={false} />}
       <div class="buttons">
         {mayJoin && (
-          <Button variant="primary" onClick={() => onEnter(`join|${name}`)}>
+          <Button variant="primary" onClick={() => onEnter(requestLine('join', name))}>
             {say('join', { room: title })}
           </Button>
         )}
         {room?.role === 'invited' && <Button onClick={decline}>{say('noThanks')}</Button>}
-        {mayCreate && <Button onClick={() => onEnter(`create|${name}|all`)}>{say('createIt')}</Button>}
+        {mayCreate && (
+          <Button onClick={() => onEnter(requestLine('create', name, undefined, 'all'))}>
+            {say('createIt')}
+          </Button>
+        )}
       </div>
       <Problem text={problem} />
       {!isBelowMessages && (

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { requestLine } from '../../../client/request-lines.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { Conversation } from '../model/conversation.ts';
@@ -10,6 +11,7 @@ import { inBatches } from '../session/scheduling.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
 import { ConfirmButton, FormActions } from '../ui/dialog-parts.tsx';
 import { Dialog, InputField, Problem } from '../ui/elements.tsx';
+import { useCommand } from '../ui/use-command.ts';
 import { sectionNamed, sectionNames } from './sidebar-order.ts';
 import { copyCollapsed } from './sidebar-section.tsx';
 
@@ -27,21 +29,20 @@ function useMove(
   { session, onClose }: SectionDialogProps,
   conversations: readonly Conversation[],
 ): readonly [string, (section: string) => void, boolean] {
-  const [problem, setProblem] = useState('');
-  const [isBusy, setIsBusy] = useState(false);
+  const { isBusy, problem, track } = useCommand(session);
   const isMounted = useIsMounted();
 
-  const move = async (section: string): Promise<void> => {
-    setIsBusy(true);
+  const sendAll = async (section: string): Promise<Outcome> => {
     const outcomes: Outcome[] = [];
     await inBatches(conversations, async ({ name }) => {
-      outcomes.push(await session.command(`section|${name}|${section}`));
+      outcomes.push(await session.command(requestLine('section', name, section)));
     });
-    setIsBusy(false);
+    return outcomes.find((it) => it.kind === 'refused') ?? { kind: 'done' };
+  };
 
-    const refusal = outcomes.find((it) => it.kind === 'refused');
-    if (refusal !== undefined) setProblem(refusal.why);
-    else if (isMounted()) onClose();
+  const move = async (section: string): Promise<void> => {
+    const outcome = await track(sendAll(section));
+    if (outcome.kind === 'done' && isMounted()) onClose();
   };
   return [problem, (section) => void move(section), isBusy];
 }

@@ -3,6 +3,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import type { UserGroup } from '../../../client/user-groups.ts';
 import { formatList, say } from '../i18n/say.ts';
 import { guestNames } from '../model/guests.ts';
@@ -13,6 +14,7 @@ import { PersonForm } from '../rooms/person-field.tsx';
 import type { ChatProps, Outcome } from '../session/chat-session.ts';
 import { FieldForm, oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Problem } from '../ui/elements.tsx';
+import { useCommand } from '../ui/use-command.ts';
 
 export function UserGroups({ state, session }: ChatProps): JSX.Element {
   const { userGroups, account } = state;
@@ -23,7 +25,7 @@ export function UserGroups({ state, session }: ChatProps): JSX.Element {
     if (nameFault(name) !== null) return { kind: 'refused', why: say('userGroupNameRule') };
     if (userGroupNamed(userGroups, name) !== undefined)
       return { kind: 'refused', why: say('userGroupExists') };
-    return session.command(`user-group|${name}|${account?.name}|yes`);
+    return session.command(requestLine('user-group', name, account?.name ?? '', 'yes'));
   };
 
   return (
@@ -46,19 +48,16 @@ function UserGroupRow({
 }: ChatProps & { readonly userGroup: UserGroup }): JSX.Element {
   const { name, since } = userGroup;
   const members = colleaguesFirst(state.people, userGroup.members);
-  const [problem, setProblem] = useState('');
+  const { problem, track } = useCommand(session);
   const [isEditing, setIsEditing] = useState(false);
   const shown = (member: string): string => markedName(state.people, member);
   const mayEdit = isAdministrator(state);
   const isMember = since !== undefined;
 
   const change = (member: string, choice: 'yes' | 'no'): Promise<Outcome> =>
-    session.command(`user-group|${name}|${member}|${choice}`);
+    session.command(requestLine('user-group', name, member, choice));
   const onClick = (member: string, choice: 'yes' | 'no'): ((event: MouseEvent) => void) =>
-    oncePerDoubleClick(async () => {
-      const outcome = await change(member, choice);
-      setProblem(outcome.kind === 'done' ? '' : outcome.why);
-    });
+    oncePerDoubleClick(() => track(change(member, choice)));
 
   const forReaders = <span class="for-readers"> @{name}</span>;
   return (

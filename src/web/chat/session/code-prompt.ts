@@ -6,6 +6,7 @@
 import { MINUTE_MS } from '../../../base/units.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import { refusalSentence } from '../model/conversation.ts';
 import { Store } from './store.ts';
@@ -24,7 +25,7 @@ export interface Codes {
 }
 
 export type Attempt = 'first' | 'repeated';
-export type SendAttempt = (line: string, attempt: Attempt) => Promise<ClientReply>;
+export type SendAttempt = (line: RequestLine, attempt: Attempt) => Promise<ClientReply>;
 
 export interface CodeRequest {
   readonly use: CodeUse;
@@ -54,9 +55,9 @@ const newSeed = (): string =>
     '',
   );
 
-function prefixOf(use: CodeUse, seed: string, { code, oldCode }: Codes): string {
-  if (use === 'move-factor') return `${use}|${oldCode}|${seed}|${code}`;
-  return use === 'enrol' ? `${use}|${seed}|${code}` : `${use}|${code}`;
+function withCodes(login: RequestLine, use: CodeUse, seed: string, { code, oldCode }: Codes): RequestLine {
+  if (use === 'move-factor') return requestLine(use, oldCode, seed, code, login);
+  return use === 'enrol' ? requestLine(use, seed, code, login) : requestLine(use, code, login);
 }
 
 /** Explains the refusal of a code. A move has two codes, so the sentence names the app. */
@@ -73,7 +74,7 @@ export class CodePrompt {
   readonly request = new Store<CodeRequest | null>(null);
 
   /** Sends a line that signs in, and asks for a code if the cluster wants one. Returns the last reply. */
-  async complete(line: string, send: SendAttempt): Promise<ClientReply> {
+  async complete(line: RequestLine, send: SendAttempt): Promise<ClientReply> {
     const reply = await send(line, 'first');
     const { reason, subject = '' } = refusalIn(reply.text) ?? {};
     if (reason !== 'code-needed' && reason !== 'must-enrol') return reply;
@@ -83,7 +84,7 @@ export class CodePrompt {
   }
 
   /** Sends the line with each code that the user enters. Returns the final reply; null if they give up. */
-  async ask(use: CodeUse, name: string, line: string, send: SendAttempt): Promise<ClientReply | null> {
+  async ask(use: CodeUse, name: string, line: RequestLine, send: SendAttempt): Promise<ClientReply | null> {
     // A seed is never shown twice, because another user of this tab may have seen it.
     const seed = setsUpApp(use) ? newSeed() : '';
 
@@ -98,10 +99,7 @@ export class CodePrompt {
 
       const pending = { ...asked, problem: '' };
       this.request.change(() => pending);
-      const reply = await send(
-        `${prefixOf(use, seed, codes)}|${line}`,
-        problem === '' ? 'first' : 'repeated',
-      );
+      const reply = await send(withCodes(line, use, seed, codes), problem === '' ? 'first' : 'repeated');
 
       const wasClosed = this.request.value !== pending;
       if (wasClosed) return reply;

@@ -3,6 +3,7 @@
  * cannot wait in the client's outbox. They are stored with the drafts instead, and outlive their tab there.
  */
 
+import { requestLine } from '../../../client/request-lines.ts';
 import type { ChatSession } from './chat-session.ts';
 import type { Drafts, FirstMessage } from './drafts.ts';
 import { Store } from './store.ts';
@@ -58,7 +59,7 @@ export class FirstMessages {
   async #create(draftKey: string): Promise<void> {
     const { lists, request, explain } = this.#parts;
     const drafts = this.#drafts;
-    const { code, lines, text: refusal } = await request(`talk|${draftKey.replace('/new/', '')}`);
+    const { code, lines, text: refusal } = await request(requestLine('talk', draftKey.replace('/new/', '')));
     const room = code === 'ok' ? /^room=(.+)$/m.exec(lines.join('\n'))?.[1] : undefined;
     if (room !== undefined) await lists.load();
     this.#creating.delete(draftKey);

@@ -6,6 +6,7 @@
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
+import { historyLine, type RequestLine } from '../../../client/request-lines.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
 import { withQuoted, withConversation, type ChatState } from '../model/chat-state.ts';
 import { lineInHistory, isRoom, keyOf, newConversation, type Conversation } from '../model/conversation.ts';
@@ -45,7 +46,7 @@ const CONTEXT_LINES = 50;
 /** Loads the history of a conversation as it is needed. */
 export class HistoryLoader {
   readonly #state: Store<ChatState>;
-  readonly #request: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: RequestLine) => Promise<ClientReply>;
   /** Pending requests for history, by conversation and range. */
   readonly #loading = new Map<string, Promise<void>>();
   /** The line that the user last jumped to, by conversation. */
@@ -53,7 +54,7 @@ export class HistoryLoader {
   /** Counts the calls of `reload`. */
   #reloads = 0;
 
-  constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
+  constructor(state: Store<ChatState>, request: (line: RequestLine) => Promise<ClientReply>) {
     this.#state = state;
     this.#request = request;
   }
@@ -285,9 +286,8 @@ export class HistoryLoader {
     from: number | undefined,
     count: number,
   ): Promise<HistoryRange | null> {
-    const where = from === undefined ? '' : `|${direction}|${from}`;
     const reply = await this.#request(
-      readRequest(this.#state.value, name, `history|${name}${where}|${count}`),
+      readRequest(this.#state.value, name, historyLine(name, direction, from, count)),
     );
     if (reply.code !== 'ok' && reply.code !== 'not-found') return null;
 

@@ -1,3 +1,4 @@
+import type { RequestLine } from '../../../client/request-lines.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from './chat-session.ts';
 import { QueuedTask, paced } from './scheduling.ts';
@@ -19,7 +20,7 @@ export class NoticedList<Field extends 'later' | 'userGroups'> {
   constructor(
     session: Pick<ChatSession, 'state' | 'linesOf'>,
     field: Field,
-    query: string,
+    query: RequestLine,
     read: (line: string) => ChatState[Field][number],
   ) {
     const { state } = session;

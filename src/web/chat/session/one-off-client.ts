@@ -1,5 +1,6 @@
 import { ClientShell } from '../../../client/client-shell.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
+import type { RequestLine } from '../../../client/request-lines.ts';
 import { ClientError } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { connectWeb, webClientOptions } from './connection.ts';
@@ -12,7 +13,7 @@ export interface OneOffClient {
 }
 
 /** Sends one command under a new client ID, which the browser does not save. */
-export async function requestAsNewClient(line: string, timeoutMs: number): Promise<OneOffClient> {
+export async function requestAsNewClient(line: RequestLine, timeoutMs: number): Promise<OneOffClient> {
   let saved: SavedState | null = null;
   // The goodbye may stay unanswered, and the next client must not repeat it.
   const save = (state: SavedState): void => void (saved = { ...state, unanswered: [], waiting: [] });

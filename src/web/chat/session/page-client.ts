@@ -46,6 +46,7 @@ import { refusalIn } from '../../../chat/text/refusals.ts';
 import { ClientShell, type ClientPlatform } from '../../../client/client-shell.ts';
 import type { ClientEvent, ClientReply } from '../../../client/client-types.ts';
 import { isQuery } from '../../../client/query-pipelining.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { ClientError } from '../../../client/requests.ts';
 import { newSecretCode, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
@@ -145,12 +146,12 @@ export class PageClient {
    * Resolves with the reply. If the client library rejects the request, the reply's code is `not-taken`. It
    * is `kept` if the client has stopped, and the device's next client will send the command.
    */
-  request(line: string, signal?: AbortSignal): Promise<ClientReply> {
+  request(line: RequestLine, signal?: AbortSignal): Promise<ClientReply> {
     return new Promise((answer) => void this.#send(line, answer, signal));
   }
 
   /** Takes a new ID, with the current login if there is one, and sends the request under that ID. */
-  requestWithNewId(line: string, { signal, ifMoveFails }: NewIdOptions): Promise<ClientReply> {
+  requestWithNewId(line: RequestLine, { signal, ifMoveFails }: NewIdOptions): Promise<ClientReply> {
     return this.#inTurn(async () => {
       const refusal = await this.#moveLogin(signal);
       if (refusal !== null && ifMoveFails === 'refuse' && this.#shell.login !== null) return refusal;
@@ -165,10 +166,10 @@ export class PageClient {
   async logInNewClient(login: string, signal?: AbortSignal): Promise<NewLogin> {
     for (let attempt = 1; ; attempt += 1) {
       const code = newSecretCode();
-      const activation = await this.#requestOnce(`pass|${code}`, signal);
+      const activation = await this.#requestOnce(requestLine('pass', code), signal);
       if (activation.code !== 'ok') return { kind: 'refused', reply: activation };
 
-      const { reply, close } = await requestAsNewClient(`enter|${login}|${code}`, ENTER_TIMEOUT_MS);
+      const { reply, close } = await requestAsNewClient(requestLine('enter', login, code), ENTER_TIMEOUT_MS);
       if (reply?.code === 'ok') return { kind: 'logged-in', close };
 
       await close();
@@ -315,7 +316,7 @@ export class PageClient {
 
     // An ID that has sent any command may have a login, as after an aborted sign-in.
     if (old !== null && old.nextNumber > 1 && old.clientId !== next?.clientId)
-      void this.#requestOnce(`sign-out|clients|${old.clientId}`);
+      void this.#requestOnce(requestLine('sign-out', 'clients', old.clientId));
     for (const { refusal, answer } of move?.postponed ?? []) void this.#send(refusal.line, answer);
 
     if (next !== null) this.#events.onMoved?.();

@@ -5,6 +5,7 @@
 
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { conversationLinesOf } from '../../../client/messages.ts';
+import { historyLine, requestLine } from '../../../client/request-lines.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { keyOf, type Conversation } from '../model/conversation.ts';
@@ -46,8 +47,8 @@ export class Preview {
     const generation = this.#generation;
 
     // The first poll asks only for the newest line, to learn where later polls begin.
-    const range = last === null ? '1' : `after|${last}|${MAX_LINES}`;
-    const reply = await request(`preview|history|${this.#name}|${range}`);
+    const query = historyLine(this.#name, 'after', last ?? undefined, last === null ? 1 : MAX_LINES);
+    const reply = await request(requestLine('preview', query));
     const hasEndedMeanwhile = generation !== this.#generation;
     if (hasEndedMeanwhile) return true;
 

@@ -1,5 +1,6 @@
 /* Has the cluster end logins. Each tab, open or closed, has a device with a login of its own. */
 
+import { requestLine } from '../../../client/request-lines.ts';
 import type { Device } from './device-storage.ts';
 import { requestAsNewClient } from './one-off-client.ts';
 
@@ -12,7 +13,10 @@ const TIMEOUT_MS = 15_000;
  */
 export async function endLoginsOf(devices: readonly Pick<Device, 'saved'>[]): Promise<'ended' | 'unknown'> {
   const clientIds = new Set(devices.flatMap(({ saved }) => saved?.clientId ?? []));
-  const { reply, close } = await requestAsNewClient(['sign-out|clients', ...clientIds].join('|'), TIMEOUT_MS);
+  const { reply, close } = await requestAsNewClient(
+    requestLine('sign-out', 'clients', ...clientIds),
+    TIMEOUT_MS,
+  );
   await close();
 
   return reply?.code === 'ok' ? 'ended' : 'unknown';

@@ -5,6 +5,7 @@
  */
 
 import { DAY_MS } from '../../../base/units.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import type { AccountNames } from '../model/names.ts';
@@ -67,7 +68,10 @@ export async function welcome(
   const account = session.state.value.account?.name ?? '';
 
   // The commands go out together. The client saves them, so they need the record no longer.
-  const lines = [...(displayName === '' ? [] : [`profile|name|${displayName}`]), 'welcome'];
+  const lines = [
+    ...(displayName === '' ? [] : [requestLine('profile', 'name', displayName)]),
+    requestLine('welcome'),
+  ];
   const replies = lines.map((line) => session.request(line));
   if (mail !== '') void confirmAddress(session, account, mail);
   save(null);
@@ -85,7 +89,7 @@ const joinedRooms = ({ state }: ChatSession) =>
   [...state.value.conversations.values()].filter(({ name }) => isRoom(name));
 
 async function confirmAddress(session: ChatSession, account: string, mail: string): Promise<void> {
-  const { kind } = await session.command(`mail|${mail}`);
+  const { kind } = await session.command(requestLine('mail', mail));
   const text = say(kind === 'done' ? 'confirmYourAddress' : 'addressNotSaved', { mail });
   addressReminder.change(() => ({ account, text }));
 }

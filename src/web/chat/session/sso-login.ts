@@ -4,6 +4,7 @@
  */
 
 import { signOnCodeWith } from '../../../chat/text/invitation-link.ts';
+import { requestLine } from '../../../client/request-lines.ts';
 import { newSecretCode } from '../../../client/saved-state.ts';
 import type { ChatSession, SignInOutcome } from './chat-session.ts';
 import { browserStorage } from './device-storage.ts';
@@ -23,17 +24,18 @@ const CODE_KEY = 'conclave.company-code';
 const PROMPT_KEY = 'conclave.ask-who';
 const TRIED = 'tried';
 
-/** Storage key for the purpose of this tab's last single sign-on, as `KIND|NAME`. */
+/** Storage key for the purpose of this tab's last single sign-on, as `KIND|SUBJECT`. */
 const PURPOSE_KEY = 'conclave.sso-purpose';
 
-/** The command that follows a single sign-on. `name` is an account to link, an app password or an address. */
+/** The command that follows a single sign-on. */
 export interface SsoPurpose {
   readonly kind: 'link' | 'app' | 'mail' | 'unenrol' | 'delete';
-  readonly name: string;
+  /** The account to link, the name of the app password, or the email address. */
+  readonly subject?: string;
 }
 
-/** The name that the last single sign-on was begun with; null if it had no purpose of this kind. */
-export function ssoPurposeName(kind: SsoPurpose['kind']): string | null {
+/** The subject of the last single sign-on's purpose; null if it had no purpose of this kind. */
+export function ssoSubject(kind: SsoPurpose['kind']): string | null {
   const stored = browserStorage('sessionStorage').getItem(PURPOSE_KEY) ?? '';
   return stored.startsWith(`${kind}|`) ? stored.slice(kind.length + 1) : null;
 }
@@ -70,7 +72,7 @@ export async function redirectToProvider(
   const code = signOnCodeWith(newSecretCode(), invitationLink.value);
   sessionStorage.setItem(CODE_KEY, code);
   if (purpose === undefined) forgetSsoPurpose();
-  else sessionStorage.setItem(PURPOSE_KEY, `${purpose.kind}|${purpose.name}`);
+  else sessionStorage.setItem(PURPOSE_KEY, `${purpose.kind}|${purpose.subject ?? ''}`);
   saveLink();
 
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
@@ -89,14 +91,14 @@ export async function redirectToProvider(
   );
 }
 
-/**
- * Returns `TICKET|CODE`, only once: the ticket that the browser returned with, and this tab's code. A missing
- * one is `none`, which the server refuses.
- */
-export function takeSsoProof(): string {
+/** The ticket that the browser returned with, and this tab's code. */
+export type SsoProof = readonly [ticket: string, code: string];
+
+/** Returns the proof only once. A missing part is `none`, which the server refuses. */
+export function takeSsoProof(): SsoProof {
   const code = sessionStorage.getItem(CODE_KEY) ?? 'none';
   sessionStorage.removeItem(CODE_KEY);
-  return `${takeSsoTicket() ?? 'none'}|${code}`;
+  return [takeSsoTicket() ?? 'none', code];
 }
 
 /** Completes single sign-on. With the password of the account that is signed in, it links that account. */
@@ -106,12 +108,15 @@ export async function completeSsoLogin(
   password?: string,
 ): Promise<SignInOutcome> {
   const { account } = session.state.value;
-  const [appName, address] = [ssoPurposeName('app'), ssoPurposeName('mail')];
-  const unenrols = account !== null && ssoPurposeName('unenrol') !== null;
-  const deletes = ssoPurposeName('delete') !== null;
+  const [appName, address] = [ssoSubject('app'), ssoSubject('mail')];
+  const unenrols = account !== null && ssoSubject('unenrol') !== null;
+  const deletes = ssoSubject('delete') !== null;
   forgetSsoPurpose();
 
-  const line = password === undefined ? `vouch|${proof}` : `link|${proof}|${account?.id}|${password}`;
+  const line =
+    password === undefined
+      ? requestLine('vouch', ...proof)
+      : requestLine('link', ...proof, account?.id ?? '', password);
   const outcome = await (unenrols ? session.signInAgain(line, 'unenrol') : session.loginWith(line));
   if (outcome.kind === 'refused') return outcome;
 

@@ -10,6 +10,7 @@
 import { MINUTE_MS } from '../../../base/units.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import type { Account } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { keyOf } from '../model/conversation.ts';
@@ -38,7 +39,7 @@ interface ActingTab {
  */
 export async function endOtherLogins(
   tab: ActingTab,
-  line: string,
+  line: RequestLine,
   attempt: Attempt = 'first',
 ): Promise<ClientReply> {
   const { devices, client, account } = tab;
@@ -108,7 +109,7 @@ export async function renewOtherLogins(tab: ActingTab): Promise<void> {
 }
 
 async function endLogin(client: PageClient, saved: SavedState | null): Promise<void> {
-  if (saved !== null) await client.request(`sign-out|clients|${saved.clientId}`);
+  if (saved !== null) await client.request(requestLine('sign-out', 'clients', saved.clientId));
 }
 
 /** Reads a device again, because its tab may have changed it. Undefined if its login has ended. */
@@ -127,11 +128,11 @@ const otherLogins = ({ devices, own, account }: ActingTab): readonly Device[] =>
 const askBeforeClosing = (event: Event): void => event.preventDefault();
 
 /** Sends the command under a new ID, even if another login of the account keeps voiding the login codes. */
-async function requestDespiteIntruder(client: PageClient, line: string): Promise<ClientReply> {
+async function requestDespiteIntruder(client: PageClient, line: RequestLine): Promise<ClientReply> {
   const reply = await client.requestWithNewId(line, { ifMoveFails: 'refuse' });
   if (refusalIn(reply.text)?.reason !== 'no-pass') return reply;
 
-  await client.request('sign-out|others');
+  await client.request(requestLine('sign-out', 'others'));
   return client.requestWithNewId(line, { ifMoveFails: 'refuse' });
 }
 

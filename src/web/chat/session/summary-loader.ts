@@ -4,6 +4,7 @@
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { readThreadSummaries, type ThreadSummary } from '../../../client/thread-summaries.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
@@ -19,13 +20,13 @@ const RELOAD_PAUSE_MS = 1_000;
 /** Maintains `summariesFromNode` in the open conversation. */
 export class SummaryLoader {
   readonly #state: Store<ChatState>;
-  readonly #request: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: RequestLine) => Promise<ClientReply>;
   #openConversation: string | null = null;
   /** The range of the open conversation whose summaries were requested; null if it needs none. */
   #requested: IdRange | null = null;
   readonly #scheduleReload = paced(RELOAD_PAUSE_MS, () => this.#reload());
 
-  constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
+  constructor(state: Store<ChatState>, request: (line: RequestLine) => Promise<ClientReply>) {
     this.#state = state;
     this.#request = request;
   }
@@ -69,7 +70,7 @@ export class SummaryLoader {
 
   async #fetch(name: string, { first, last }: IdRange): Promise<void> {
     for (let from: number | null = first; from !== null;) {
-      const query = readRequest(this.#state.value, name, `replies|${name}|${from}|${last}`);
+      const query = readRequest(this.#state.value, name, requestLine('replies', name, from, last));
       const reply = await this.#request(query);
       if (!this.#isOpen(name) || this.#requested === null) return;
 

@@ -1,6 +1,7 @@
 /* Uploads one file over HTTP, and gives the request up if its node is silent or cut off. */
 
 import type { ClientReply } from '../../../client/client-types.ts';
+import { requestLine, type RequestLine } from '../../../client/request-lines.ts';
 import { firstNodeUrl, nodesInOrder } from '../../shared/connections/site-nodes.ts';
 import { say } from '../i18n/say.ts';
 import { refusalSentence } from '../model/conversation.ts';
@@ -45,7 +46,7 @@ const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'up
 
 interface Uploader {
   readonly explain: (refusal: string) => string;
-  readonly request: (line: string) => Promise<ClientReply>;
+  readonly request: (line: RequestLine) => Promise<ClientReply>;
   readonly leaveNode: () => void;
 }
 
@@ -54,7 +55,7 @@ const NODE_IS_FULL = 'this node has no disk space';
 
 /** Requests an upload ticket, which is a signed token that permits one upload of this size. */
 export async function requestUploadTicket(uploader: Uploader, bytes: number): Promise<string> {
-  const { code, text } = await uploader.request(`upload|${bytes}`);
+  const { code, text } = await uploader.request(requestLine('upload', bytes));
   if (code === 'ok') return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
   if (code !== 'full' || !text.includes(NODE_IS_FULL)) throw new Error(uploader.explain(text));
 

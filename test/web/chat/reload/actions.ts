@@ -2,6 +2,7 @@
 
 import { COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import {
   isRoom,
   keyOf,
@@ -151,7 +152,9 @@ export const ACTIONS = {
         { ...message, about: id },
         id > 0 && to.startsWith('#') ? { ...message, about: id, isComment: true } : message,
         own === undefined ? message : { ...message, changes: own.id },
-        own === undefined ? message : outgoingCommand(to, dice.pick(`delete|${own.id}`, `react|${id}|🎉`)),
+        own === undefined
+          ? message
+          : outgoingCommand(to, rawLine(dice.pick(`delete|${own.id}`, `react|${id}|🎉`))),
       ),
     );
   },
@@ -167,7 +170,7 @@ export const ACTIONS = {
   'send a command': ({ page }, dice, mine) => {
     const favourites = TYPED_COMMANDS.filter(({ kind }) => APPLIED_AT_ONCE.includes(kind));
     const { kind, protocol } = dice.among(dice.oneIn(2) ? favourites : TYPED_COMMANDS)!;
-    void page.session.command(lineOf(protocol.syntax, mine.command(kind as CommandBody['kind'])));
+    void page.session.command(rawLine(lineOf(protocol.syntax, mine.command(kind as CommandBody['kind']))));
   },
 
   'mark as read': ({ page }, dice, mine) => {

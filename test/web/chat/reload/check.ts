@@ -7,6 +7,7 @@ import { expect } from 'vitest';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { readPerson } from '../../../../src/client/people.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { fieldReader, readChat, readRoom, type Chat } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import type { ThreadSummary } from '../../../../src/client/thread-summaries.ts';
@@ -60,7 +61,8 @@ export class Check {
   /** The lines of the replies to these queries. */
   async #ask(...queries: readonly string[]): Promise<readonly (readonly string[])[]> {
     const replies: ClientReply[] = [];
-    for (const query of queries) void this.#page.session.request(query).then((reply) => replies.push(reply));
+    for (const query of queries)
+      void this.#page.session.request(rawLine(query)).then((reply) => replies.push(reply));
     await this.#browser.exchange();
 
     expect(

@@ -5,6 +5,7 @@ import { DAY_MS } from '../../../../src/base/units.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { NO_MESSAGE } from '../../../../src/chat/ids.ts';
 import { NEWEST, VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
 import { Cluster, START_MS } from './cluster.ts';
@@ -57,7 +58,7 @@ async function setUp(version: number, notes = ['a|b\\nc', 'call Ben', 'lunch']) 
 
   const unread = () => [laptop, phone].map(({ state }) => state.conversations.get('remindserv')?.unread ?? 0);
   const command = async (line: string): Promise<void> => {
-    const outcome = laptop.session.command(line);
+    const outcome = laptop.session.command(rawLine(line));
     await rest(browser);
     expect(await outcome).toEqual({ kind: 'done' });
   };
@@ -113,7 +114,7 @@ describe.each([VERSION_WITH.later, NEWEST])(
     it('reads its message after an outage and a reload', async () => {
       const { browser, laptop, unread } = await setUp(version);
       browser.setNetwork('down');
-      void laptop.session.command('later-drop|1');
+      void laptop.session.command(rawLine('later-drop|1'));
       await browser.runTasks();
       laptop.close();
 

@@ -4,6 +4,7 @@
  */
 
 import { expect } from 'vitest';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { entriesOf } from '../../../../src/web/chat/model/activity.ts';
 import { MAX_COUNTED, listedConversations, loadedLine } from '../../../../src/web/chat/model/conversation.ts';
 import { mayPreview } from '../../../../src/web/chat/model/membership.ts';
@@ -58,9 +59,9 @@ async function waitForPreview(browser: Browser): Promise<void> {
 /** Signs the user of the open page in on a new device. Null if the cluster has no room for that. */
 export async function secondDevice(browser: Browser, open: Page): Promise<Page | null> {
   const fresh = await Page.load();
-  void open.session.command(`pass|${LOGIN_CODE}`);
+  void open.session.command(rawLine(`pass|${LOGIN_CODE}`));
   await browser.exchange();
-  void fresh.session.loginWith(`enter|${open.user}123|${LOGIN_CODE}`);
+  void fresh.session.loginWith(rawLine(`enter|${open.user}123|${LOGIN_CODE}`));
   await rest(browser);
 
   if (fresh.user !== '') return fresh;

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import { conversationIndex, messageId } from '../../../../src/chat/ids.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { withConversation } from '../../../../src/web/chat/model/chat-state.ts';
 import { linesOf } from '../../../../src/web/chat/model/conversation.ts';
 import { withGap } from '../../../../src/web/chat/model/history.ts';
@@ -162,7 +163,7 @@ it.each(
     // A new marking in another conversation changes nothing here.
     page.screen.go({ kind: 'conversation', name: 'ann', thread: 0 });
     await browser.runTasks();
-    void page.session.command(`unread|${note}`);
+    void page.session.command(rawLine(`unread|${note}`));
 
     if (elsewhere === 'reads all')
       cluster.apply('ann', { kind: 'read', conversation: 'ben', message: ids[25]!, seen: true });
@@ -180,8 +181,8 @@ it('a refused deletion is kept, unless another device has deleted the message', 
   await rest(browser);
 
   browser.setNetwork('down');
-  page.session.send(outgoingCommand('ann', `delete|${note}`));
-  page.session.send(outgoingCommand('ben', `delete|${ids[0]}`));
+  page.session.send(outgoingCommand('ann', rawLine(`delete|${note}`)));
+  page.session.send(outgoingCommand('ben', rawLine(`delete|${ids[0]}`)));
   cluster.apply('ann', { kind: 'erase', message: note });
   cluster.endBatch();
   browser.setNetwork('up');
@@ -193,7 +194,7 @@ it("a closed tab's waiting reaction can be taken back in the tab that sends it",
   const { cluster, browser, page, ids } = await setUp(1);
   const closed = (await secondDevice(browser, page))!;
   browser.setNetwork('down');
-  closed.session.send(outgoingCommand('ben', `react|${ids[0]}|👍`));
+  closed.session.send(outgoingCommand('ben', rawLine(`react|${ids[0]}|👍`)));
   await browser.runTasks();
   for (const tab of [closed, page]) tab.close();
 
@@ -205,7 +206,7 @@ it("a closed tab's waiting reaction can be taken back in the tab that sends it",
   await browser.pass(5_000);
   expect(heir.state.outgoing).toHaveLength(1);
 
-  heir.session.send(outgoingCommand('ben', `unreact|${ids[0]}|👍`));
+  heir.session.send(outgoingCommand('ben', rawLine(`unreact|${ids[0]}|👍`)));
   browser.setNetwork('up');
   for (let rounds = 0; rounds < 5; rounds += 1) await rest(browser);
   expect([heir.state.outgoing, heir.state.refused]).toEqual([[], []]);

@@ -1,6 +1,7 @@
 /* States of a correct page that the generator's checks must accept. Ann is signed in, and in Ben's room. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { IN_LATER, outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
@@ -29,7 +30,10 @@ async function setUp() {
 
 it('accepts the sign for a refused reminder', async () => {
   const { world, reached } = await setUp();
-  world.page.session.sender.refuse({ ...outgoingCommand(IN_LATER, 'later-drop|1'), why: 'It is gone.' });
+  world.page.session.sender.refuse({
+    ...outgoingCommand(IN_LATER, rawLine('later-drop|1')),
+    why: 'It is gone.',
+  });
 
   await world.check();
   expect(reached).toContain('shown: unsent in #/later');

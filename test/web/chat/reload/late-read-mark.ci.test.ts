@@ -1,6 +1,7 @@
 /* Ann watches lines arrive in a room, so her page holds their read mark. Then her network fails. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { readChat } from '../../../../src/client/rooms.ts';
 import { unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -47,7 +48,7 @@ it.each([
     browser.setNetwork('up');
     await rest(browser);
 
-    const chats = page.session.request('chats');
+    const chats = page.session.request(rawLine('chats'));
     await browser.exchange();
     expect((await chats).lines.map(readChat)).toMatchObject([{ unread }]);
     expect(page.state.conversations.get('#hall')).toMatchObject({ unread });

@@ -2,6 +2,7 @@
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MINUTE_MS } from '../../../../src/base/units.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
@@ -58,7 +59,7 @@ describe('a reminder whose time passes during an outage', () => {
   it.each(['open', 'closed'])('is stored once if its dialog is %s', async (dialog) => {
     const { browser, page, endOutage } = await setUp();
     browser.setNetwork('down');
-    const outcome = page.session.command(`remind|${inMinutes(1)}||tea|$1`, () => dialog === 'open');
+    const outcome = page.session.command(rawLine(`remind|${inMinutes(1)}||tea|$1`), () => dialog === 'open');
 
     await endOutage(page);
     expect(await outcome).toEqual({ kind: 'done' });
@@ -68,7 +69,7 @@ describe('a reminder whose time passes during an outage', () => {
   it('is stored once after a reload', async () => {
     const { browser, page, endOutage } = await setUp();
     browser.setNetwork('down');
-    void page.session.command(`remind|${inMinutes(1)}||tea|$1`);
+    void page.session.command(rawLine(`remind|${inMinutes(1)}||tea|$1`));
     await browser.runTasks();
     page.close();
 
@@ -81,7 +82,7 @@ describe('a reminder whose time passes during an outage', () => {
     const { browser, page, signIn, endOutage } = await setUp();
     const closed = await signIn(page.storages.shared);
     browser.setNetwork('down');
-    void closed.session.command(`remind|${inMinutes(1)}||tea|$1`);
+    void closed.session.command(rawLine(`remind|${inMinutes(1)}||tea|$1`));
     await browser.runTasks();
     closed.close();
 
@@ -95,7 +96,7 @@ describe('a timer that is refused as too late', () => {
   it('waits for its author if it is a post', async () => {
     const { browser, page, endOutage } = await setUp();
     browser.setNetwork('down');
-    void page.session.command(`schedule|ann|${inMinutes(1)}|hello`, () => false);
+    void page.session.command(rawLine(`schedule|ann|${inMinutes(1)}|hello`), () => false);
 
     await endOutage(page);
     expect(page.state.later).toEqual([]);
@@ -108,7 +109,7 @@ describe('a timer that is refused as too late', () => {
   ])('stays refused if %s', async (_, minutes, minutesBehind) => {
     const { browser, page, passClusterTime } = await setUp();
     passClusterTime(minutesBehind * MINUTE_MS);
-    const outcome = page.session.command(`remind|${inMinutes(minutes)}||tea`);
+    const outcome = page.session.command(rawLine(`remind|${inMinutes(minutes)}||tea`));
 
     await rest(browser);
     expect(await outcome).toMatchObject({ kind: 'refused', reason: 'time-passed' });

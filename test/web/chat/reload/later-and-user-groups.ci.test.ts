@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '../../../../src/base/units.ts';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { newActivity } from '../../../../src/web/chat/model/activity.ts';
 import { savedLine } from '../../../../src/web/chat/model/later.ts';
 import { activePeople, isBuiltIn } from '../../../../src/web/chat/model/roles.ts';
@@ -43,7 +44,7 @@ async function setUp() {
     await rest(browser);
   };
   const command = async (line: string) => {
-    const outcome = page.session.command(line);
+    const outcome = page.session.command(rawLine(line));
     await rest(browser);
     expect(await outcome).toEqual({ kind: 'done' });
   };
@@ -162,7 +163,7 @@ describe('an unconfirmed command of Later', () => {
       `remind|${DUE}||call Ben`,
       `save|${message}`,
     ];
-    for (const line of lines) void page.session.command(line);
+    for (const line of lines) void page.session.command(rawLine(line));
     await browser.runTasks();
 
     // A tab that was signed out takes a new device, like one that was open already.
@@ -210,8 +211,8 @@ describe('an unconfirmed command of Later', () => {
 
   it('is kept after a refusal only if its dialog has closed', async () => {
     const { browser, page } = await setUp();
-    void page.session.command('later-change|1|now|open', () => true);
-    void page.session.command('later-change|1|now|closed', () => false);
+    void page.session.command(rawLine('later-change|1|now|open'), () => true);
+    void page.session.command(rawLine('later-change|1|now|closed'), () => false);
     await rest(browser);
     expect(page.state.refused).toMatchObject([{ text: 'closed' }]);
   });

@@ -1,6 +1,7 @@
 /* One tab with the chat page. Its `Tab`, session and model are real. */
 
 import { h, render } from 'preact';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import type { ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import type { ChatSession } from '../../../../src/web/chat/session/chat-session.ts';
 import { DeviceStorage, MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
@@ -61,6 +62,6 @@ export class Page {
       devices.claim(name);
       devices.release(name, Date.now());
     }
-    void this.session.request('who');
+    void this.session.request(rawLine('who'));
   }
 }

@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { ClientKey } from '../../../../src/chat/ids.ts';
 import { Presence } from '../../../../src/chat/state/presence.ts';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import {
   DeviceStorage,
@@ -92,12 +93,12 @@ it.each(['open', 'discarded', 'partly closed'] as const)(
     for (const tab of [...closed, ...discarded]) {
       // A client stops as soon as it tries to save a device that is no longer its own.
       devices.claim(deviceOf(tab));
-      void tab.session.request('who');
+      void tab.session.request(rawLine('who'));
     }
     for (const tab of closed) devices.release(deviceOf(tab), Date.now());
 
     logins.length = 0;
-    const outcome = desk.session.signInAgain('0|ann123', 'otp');
+    const outcome = desk.session.signInAgain(rawLine('0|ann123'), 'otp');
     await run(browser);
     expect(await outcome).toEqual({ kind: 'done' });
 
@@ -127,7 +128,7 @@ it('a sign-in leaves the other tabs their logins if the storage has no space for
     setItem(key, value);
   });
 
-  void desk.session.signInAgain('0|ann123', 'otp');
+  void desk.session.signInAgain(rawLine('0|ann123'), 'otp');
   await run(browser);
   expect(logins.at(-1)).toEqual([phone, ...otherTabs, expect.anything()]);
 });
@@ -139,19 +140,19 @@ it('a sign-in loses no message that a discarded tab has sent without a reply', a
   tab.session.send({ to: 'ann', text: 'unanswered', about: 0 });
   await browser.runTasks();
   devices.claim(tab.storages.own.getItem('conclave.own')!);
-  void tab.session.request('who');
+  void tab.session.request(rawLine('who'));
   await browser.runTasks();
   browser.setNetwork('down');
   browser.setNetwork('up');
   for (let round = 0; round < 4; round += 1) await run(browser);
 
-  const outcome = desk.session.signInAgain('0|ann123', 'otp');
+  const outcome = desk.session.signInAgain(rawLine('0|ann123'), 'otp');
   await run(browser);
   expect(await outcome).toEqual({ kind: 'done' });
 
   const again = await load(browser, tab.storages);
   await run(browser);
-  const history = again.session.request('history|ann');
+  const history = again.session.request(rawLine('history|ann'));
   await run(browser);
   expect((await history).lines.filter((line) => line.includes('unanswered'))).toHaveLength(1);
 });

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { rawLine } from '../../../../src/client/request-lines.ts';
 import { CodePrompt } from '../../../../src/web/chat/session/code-prompt.ts';
 
 it('closes an abandoned enrolment, which holds the password', async () => {
@@ -6,7 +7,9 @@ it('closes an abandoned enrolment, which holds the password', async () => {
   onTestFinished(() => void vi.useRealTimers());
   const prompt = new CodePrompt();
 
-  const reply = prompt.ask('enrol', 'ann', '0|ann123|secret', () => Promise.reject(new Error('was sent')));
+  const reply = prompt.ask('enrol', 'ann', rawLine('0|ann123|secret'), () =>
+    Promise.reject(new Error('was sent')),
+  );
   expect(prompt.request.value).toMatchObject({ use: 'enrol' });
 
   vi.runAllTimers();
