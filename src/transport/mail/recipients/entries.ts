@@ -12,63 +12,43 @@ export interface Fault {
 /** A valid address, or a fault. */
 export type Entry = string | Fault;
 
-export interface LineEntries {
-  readonly line: number;
-  readonly entries: readonly Entry[];
-}
-
 export const notAnAddress = (text: string): Fault => ({ text, problem: 'is not one' });
-export const severalAddresses = (text: string): Fault => ({ text, problem: 'has several' });
+export const isSameAddress = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
-/** Reads any number of addresses, with or without names. */
-export function readEntries(text: string): readonly Entry[] {
-  const standardForm = withoutQuotedNames(text)
-    // Outlook repeats an address as a link: `ann@example.com<mailto:ann@example.com>`.
-    .replaceAll(/<mailto:([^<>]+)>/g, (link, to, at, all) => (all.endsWith(to, at) ? '' : link))
-    // Comments such as `(Sales)`, labels and quotes say nothing about the address.
-    .replaceAll(/\([^()@]*\)|\b(?:to|cc|bcc|mailto|smtp):|"/gi, ' ')
-    // `Ann (ann@example.com)` and `Ann [ann@example.com]` mean `Ann <ann@example.com>`.
-    .replaceAll(/[([<] ?([^ ()[\]<>@]+@[^ ()[\]<>@]+) ?[)\]>](?! ?<)/g, '<$1>')
-    // A space after an address separates like a comma.
-    .replaceAll(/(@[^ ,;@]+) (?! ?<)/g, '$1, ');
+/** Matches the start of `To: ann@example.com` and of `mailto:ann@example.com`. */
+const LABEL = /^(?:to|cc|mailto|smtp): ?/i;
 
-  // The parser would take `Sales; Ann <ann@example.com>` for one person, so it gets each part alone.
-  return standardForm.split(';').flatMap(readPart);
-}
+/** Matches `Dr. Lee, Ann <ann@example.com>`, but not `ben.example.com, Ann <ann@example.com>`. */
+const SURNAME_FIRST = /^(?:[^@.,]|\. ){1,100},[^@]+@[^,]+>$/;
 
-function readPart(part: string): readonly Entry[] {
-  const mailboxes = addressparser(part);
-  const words = new Set(part.split(/\.?(?:[ ,]|$)|(?=<)/));
+/** Reads recipients that semicolons or commas separate. Addresses without names need only a space. */
+export function readSeries(series: string): readonly Entry[] {
+  // Outlook puts semicolons between recipients, and does not quote the comma in a name.
+  const recipients = withoutQuotedNames(series)
+    .split(';')
+    .flatMap((part) => (SURNAME_FIRST.test(part.trim()) ? [part] : part.split(',')));
 
-  return mailboxes.map(({ name, address }) => {
-    if (!address) return notAnAddress(name);
+  return recipients.flatMap((recipient) => {
+    const text = recipient.trim().replace(LABEL, '');
+    if (text === '') return [];
 
-    // The parser is lenient. It makes `lee@example.com` of `ann lee@example.com`, and closes the gap in
-    // `ann. lee@example.com`. So an address must be written in one piece, and after a name, in brackets.
-    const isIntact = words.has(`<${address}>`) || (name === '' && words.has(address));
-    if (!isIntact) {
-      const text = mailboxes.length === 1 ? part : `${name} ${address}`;
-      return { text, problem: 'has a stray space, or lacks the < > around an address that has a name' };
-    }
-
-    // In `ann@example.com, Sales, Bob <bob@example.com>`, "Sales" may be a surname or another recipient.
-    if (name.includes(',') && mailboxes.length > 1)
-      return { text: name, problem: 'may be two recipients. If it is one name, put it in double quotes' };
-
-    // This strips Outlook's single quotes, and converts an international domain.
-    const [plain = ''] = addressCandidatesIn(address);
-    return isMailAddress(plain) ? plain : notAnAddress(address);
+    const words = text.split(' ');
+    return words.every(isMailAddress) ? words : [readRecipient(text)];
   });
 }
 
-/** Reads a cell of a table, which must have exactly one address. */
-export function readCell(cell: string): Entry {
-  const entries = readEntries(cell);
-  const [first = notAnAddress(cell)] = entries;
-  if (typeof first !== 'string') return first;
-  if (!entries.every((entry) => typeof entry === 'string')) return notAnAddress(cell);
-  if (entries.some((entry) => entry.toLowerCase() !== first.toLowerCase())) return severalAddresses(cell);
+/** Reads `ann@example.com` or `Ann <ann@example.com>`. */
+function readRecipient(text: string): Entry {
+  // This strips Outlook's single quotes, and converts an international domain. The last word with an `@` is
+  // the address. Outlook may repeat it in the name.
+  const [address = '', ...others] = addressCandidatesIn(text).toReversed();
+  if (!isMailAddress(address)) return notAnAddress(text);
+  if (!others.every((other) => isSameAddress(other, address))) return { text, problem: 'has several' };
 
-  // A domain without a period may continue in the next cell, as in `ann@example,com`.
-  return first.includes('.', first.indexOf('@')) ? first : notAnAddress(cell);
+  // The parser is lenient, and makes `lee@example.com` of `ann lee@example.com`. So its result must be the
+  // whole text, or all that follows the name.
+  const written = text.toLowerCase();
+  const parsed = addressparser(written, { flatten: true })[0]?.address;
+  const isIntact = written === parsed || written.slice(written.indexOf('<')) === `<${parsed}>`;
+  return isIntact ? address : { text, problem: 'has stray text, or a name without < > around the address' };
 }

@@ -1,73 +1,39 @@
 /*
- * Recognizes the headings of a table of people, as Excel, Outlook and Google Contacts write them. A heading
- * must consist of known words only. Otherwise the row `Ben,no email` would pass for a header, and Ben would
- * be left out.
+ * The headings that a table of people may have. A cell must be one of them as a whole. Otherwise the row
+ * `Ben,no email` would pass for a header, and Ben would be left out.
  */
 
-/**
- * The kinds of column that can hold email addresses. A table's addresses are taken from the first kind in
- * this order that it has. `address` is a vague heading, such as "Address" or "Contact".
- */
-export const EMAIL_HEADINGS = ['email', 'work-email', 'address'] as const;
+/** All that is not a letter, and accented letters, which are garbled in a file that is not UTF-8. */
+const IGNORED = /\P{L}|[à-ÿ]/gu;
 
-export type Heading = (typeof EMAIL_HEADINGS)[number] | 'name' | 'unknown';
+/** The form in which headings are compared. `E-mail 2 Address` and `EmailAddress` become `emailaddress`. */
+const keyOf = (cell: string): string => cell.normalize().toLowerCase().replaceAll(IGNORED, '');
 
-/** Matches one of these words. A `.` stands for an accented letter, which may have been garbled. */
-const anyOf = (words: string): RegExp => new RegExp(`^(?:${words.replaceAll(' ', '|')})$`, 'u');
-
-const EMAIL = anyOf(
-  'e?mails? e?mail(?:add?ress?e?[ns]?|id) smtp courriels? messagerie m.l correos? correio posta? ' +
-    'epost e?postadresse? s.hk.posti почта メール メールアドレス 邮箱 电子邮件 이메일',
-);
-const ADDRESS = anyOf(
-  'add?ress?e?[ns]? direcci.n indirizzo endere.o contacts? kontakt recipients? invitees?',
-);
-const WORK = anyOf(
-  'work business company corporate office employee staff user member your upn principal ' +
-    'dienstlich gesch.ftlich professionnel(?:le)? trabajo',
-);
-const NAME = anyOf(
-  'names? (?:first|last|full|sur|user|vor|nach)name person nom pr.nom nombre apellidos? nome naam namn navn',
-);
-/** Words that change nothing about a heading. */
-const FILLER = anyOf(
-  String.raw`\d+ e id value primary main first last full display required optional de del di .lectronique electr.nico elettronica`,
-);
-
-const MAX_HEADING_LENGTH = 60;
-
-const KNOWN_WORDS = [EMAIL, ADDRESS, WORK, NAME];
-
-/**
- * The meaningful words of a cell, in lower case. A capital or a digit after a small letter begins a new word,
- * so `PrimarySmtpAddress2` has `smtp` and `address`. `primary` and `2` are fillers.
- */
-function wordsOf(cell: string): readonly string[] {
-  const spaced = cell.normalize().replaceAll(/(?<=\p{Ll})(?=[\p{Lu}\d])/gu, ' ');
-  const words = spaced.toLowerCase().match(/[\p{L}\d\ufffd]+/gu) ?? [];
-  return words.filter((word) => !FILLER.test(word));
+function oneOf(headings: string): (cell: string) => boolean {
+  const keys = new Set(headings.split(',').map(keyOf));
+  return (cell) => keys.has(keyOf(cell));
 }
 
-/** What the column below this cell holds, if the cell is a heading. */
-export function headingOf(cell: string): Heading {
-  if (cell.length > MAX_HEADING_LENGTH || cell.includes('@')) return 'unknown';
+export const isEmail = oneOf(`Email, Emails, Mail, Email address, Email addresses, Mail address, Email ID,
+  E-mail 1 - Value, Primary email, Primary SMTP address, Email (required), Email address (required),
+  E-Mail-Adresse, E-Mail-Adressen, Mailadresse, Courriel, Mél, Adresse courriel, Adresse e-mail, Adresse mail,
+  Adresse électronique, Adresse de messagerie, Courrier électronique, Correo, Correo electrónico,
+  Dirección de correo, Dirección de correo electrónico, Dirección del correo electrónico, E-mailadres,
+  Indirizzo e-mail, Posta elettronica, Endereço de e-mail, E-post, E-postadress, E-postadresse, Sähköposti,
+  Indirizzo posta elettronica, Почта, メール, メールアドレス, 邮箱, 电子邮件, 이메일`);
 
-  const words = wordsOf(cell);
-  const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(word));
-  const isKnown = (word: string): boolean => KNOWN_WORDS.some((pattern) => pattern.test(word));
+export const isWorkEmail = oneOf(`Work email, Work email address, Email (work), Business email, Company email,
+  Corporate email, Employee email, Staff email, User email, User principal name, E-Mail (dienstlich),
+  E-Mail (geschäftlich), E-mail professionnel, Courriel professionnel, Correo de trabajo`);
 
-  // A character that could not be decoded may also have been a dash or a no-break space.
-  if (!words.every(isKnown))
-    return cell.includes('\ufffd') ? headingOf(cell.replaceAll('\ufffd', ' ')) : 'unknown';
+export const isAddress = oneOf(`Address, Addresses, Recipient, Recipients, Invitees,
+  Adresse, Adressen, Dirección`);
 
-  // Microsoft 365 lists people by their "user principal name". Outlook's "E-mail Display Name" is a name.
-  if (has(/^(?:upn|principal)$/) && !has(EMAIL)) return 'work-email';
-  if (has(NAME)) return 'name';
+export const isName = oneOf(`Name, Names, First name, Last name, Full name, Surname, Display name,
+  Vorname, Nachname, Nom, Prénom, Nombre, Apellido, Apellidos, Nome, Naam, Namn, Navn`);
 
-  // A "contact email" may be a relative's, so any other email column comes first.
-  if (has(/^(?:contacts?|kontakt)$/)) return 'address';
-  if (has(EMAIL)) return has(WORK) ? 'work-email' : 'email';
-  return has(ADDRESS) ? 'address' : 'unknown';
-}
+export const isHeading = (cell: string): boolean =>
+  !cell.includes('@') && [isEmail, isWorkEmail, isAddress, isName].some((is) => is(cell));
 
-export const isHeading = (cell: string): boolean => headingOf(cell) !== 'unknown';
+/** Address books number a person's spare addresses. A plain "Email 2" may belong to a second person. */
+export const isSpare = (cell: string): boolean => /\d/.test(cell) && keyOf(cell) !== 'email';

@@ -8,32 +8,30 @@ export interface Row {
   readonly line: number;
   /** The cells, trimmed, and with one space for each run of white space. */
   readonly cells: readonly string[];
-  /** The cells that are not empty, as one list of addresses. */
+  /** The cells that are not empty, as one series. */
   readonly text: string;
-  /** The indexes of the cells that have an `@`. */
-  readonly addressColumns: readonly number[];
 }
 
-/** How many lines are searched for the delimiter and the header. */
-export const TOP_LINES = 30;
-
 const DELIMITERS = ['\t', ';', ','];
+const SAMPLE_LINES = 30;
 
-/** A cell with at most separators, or the rule that PowerShell prints below a header. */
+/** Matches a first line such as `sep=;`, which tells Excel the delimiter. */
+const DECLARED_DELIMITER = /^"?sep=([^"])"?[,;\t]*$/i;
+/** Matches `ann@example.com`, but not `Ann;ann@example.com`. */
+const LONE_ADDRESS = /^[^,;@]+@[^,;@]+$/;
+/** Matches `;;;`, and the `-----` that PowerShell prints below a header. */
 const BLANK = /^[ ,;-]*$/;
 
 /** Returns the rows that are not blank. */
 export function rowsOf(lines: readonly string[]): readonly Row[] {
-  // A first line such as `sep=;` tells Excel the delimiter.
-  const [, declared] = /^"?sep=([^"])"?[,;\t]*$/i.exec(lines[0] ?? '') ?? [];
+  const [, declared] = DECLARED_DELIMITER.exec(lines[0] ?? '') ?? [];
   if (declared !== undefined) return splitAt(declared, lines.with(0, ''));
 
-  // Otherwise it is the one that gives the most headings and addresses a cell of their own.
-  const scoreOf = (delimiter: string): number =>
-    splitAt(delimiter, lines.slice(0, TOP_LINES))
-      .flatMap(({ cells }) => (cells.length > 1 ? cells : []))
-      .filter((cell) => isHeading(cell) || /^[^,;@]+@[^,;@]+$/.test(cell)).length;
-  const scores = DELIMITERS.map(scoreOf);
+  // The right delimiter gives the most headings and addresses a cell of their own.
+  const scores = DELIMITERS.map((delimiter) => {
+    const rows = splitAt(delimiter, lines.slice(0, SAMPLE_LINES)).filter(({ cells }) => cells.length > 1);
+    return rows.flatMap(({ cells }) => cells).filter((it) => isHeading(it) || LONE_ADDRESS.test(it)).length;
+  });
   return splitAt(DELIMITERS[scores.indexOf(Math.max(...scores))] ?? ',', lines);
 }
 
@@ -53,8 +51,7 @@ function splitAt(delimiter: string, lines: readonly string[]): readonly Row[] {
 
     const cells = record.map((cell) => cell.replaceAll(/\s+/g, ' ').trim());
     const text = cells.filter((cell) => cell !== '').join(delimiter === ',' ? ', ' : '; ');
-    const addressColumns = [...cells.keys()].filter((column) => cells[column]?.includes('@'));
-    return cells.every((cell) => BLANK.test(cell)) ? [] : [{ line, cells, text, addressColumns }];
+    return BLANK.test(text) ? [] : [{ line, cells, text }];
   });
 }
 

@@ -1,97 +1,93 @@
-/* Reads a list of recipients that has a header row. The header chooses the column with the addresses. */
+/* Reads a list of recipients that is a table, with one person in each row. */
 
-import {
-  notAnAddress,
-  readCell,
-  readEntries,
-  severalAddresses,
-  type Entry,
-  type LineEntries,
-} from './entries.ts';
-import { EMAIL_HEADINGS, headingOf, isHeading } from './headings.ts';
-import { TOP_LINES, type Row } from './rows.ts';
+import { isMailAddress } from '../../../chat/text/mail-addresses.ts';
+import { isSameAddress, notAnAddress, readSeries, type Entry } from './entries.ts';
+import { isAddress, isEmail, isHeading, isName, isSpare, isWorkEmail } from './headings.ts';
+import type { Row } from './rows.ts';
 
-/** The most columns that can be chosen. Outlook has three for each contact. */
-const MAX_EMAIL_COLUMNS = 10;
+type Entries = readonly { readonly line: number; readonly entry: Entry }[];
 
-/** How the exports of Slack, Google and Microsoft mark an account that no person uses. */
-const INACTIVE_MARKS = [
-  { heading: /^(?:account )?status\b/i, value: /^(?:deactivated|disabled|suspended|bot)$/i },
-  { heading: /^(?:account ?)?enabled$/i, value: /^false$/i },
-  { heading: /^block credential$/i, value: /^true$/i },
-];
+/** Matches `Ann <ann@example.com>`, and a line that begins as `ann@example.com, ` does. */
+const SIGN_OF_SERIES = /<|^[^,;@\t]+@[^,;\t]+[,;] /;
+
+/** Google Contacts puts this before the spare addresses in a cell. */
+const GOOGLE_SEPARATOR = ' ::: ';
 
 /** Returns null unless a header says which column to read. */
-export function readTable(rows: readonly Row[]): readonly LineEntries[] | null {
-  const header = findHeader(rows);
-  if (header === null) return null;
+export function readWithHeader(rows: readonly Row[]): Entries | null {
+  // The header is the last row with the most headings above the first address. Rows above it are titles.
+  const firstWithAddress = rows.findIndex(({ text }) => text.includes('@'));
+  const top = firstWithAddress === -1 ? rows : rows.slice(0, firstWithAddress);
+  const counts = top.map(({ cells }) => cells.filter(isHeading).length);
+  const header = top[counts.lastIndexOf(Math.max(1, ...counts))];
+  if (header === undefined) return null;
 
   // Files that were joined repeat the header.
   const body = rows.filter(({ line, text }) => line > header.line && text !== header.text);
-  const addressColumns = new Set(body.flatMap((row) => row.addressColumns));
-  const emailColumns = emailColumnsOf(header, addressColumns);
-  if (emailColumns.length === 0) return null;
-  if (header.cells.length === 1) return body.map(({ line, text }) => ({ line, entries: readEntries(text) }));
+  const withAddresses = columnsWithAddresses(body);
+  const emailColumns = new Set(chooseColumns(header, withAddresses));
+  if (emailColumns.size === 0) return null;
 
-  // "E-mail 2 Address" has a spare address of the same person, unless the table also has "Name 2".
-  const hasSecondPerson = header.cells.some((cell) => cell.endsWith('2') && headingOf(cell) === 'name');
-  const isSpare = (column: number): boolean => !hasSecondPerson && /\d/.test(header.cells[column] ?? '');
-  const startsWithText = body.some(({ cells: [first] }) => first && !first.includes('@'));
-  const textColumn = startsWithText ? 0 : header.cells.map(headingOf).indexOf('name');
-  const marks = INACTIVE_MARKS.map(({ heading, value }) => ({
-    column: header.cells.findIndex((cell) => heading.test(cell)),
-    value,
-  }));
+  // A line such as `bob@example.com,cy@example.com` below `Name,Email` has two people.
+  const nameColumns = new Set(columnsWhere(header, isName));
+  const isRecipient = (cell: string, column: number): boolean =>
+    emailColumns.has(column) ? cell !== '' : nameColumns.has(column) && isMailAddress(cell);
 
-  const readRow = ({ cells, text }: Row): Entry => {
+  const spareColumns = new Set(columnsWhere(header, isSpare));
+  return body.map((row) => {
+    const { line, cells, text } = row;
+
     // An unquoted `Lee, Ann` shifts the cells after it, and could move a manager into the email column.
-    if (cells.length > header.cells.length && addressColumns.size > 1)
-      return { text, problem: 'has more cells than the header' };
+    if (cells.length > header.cells.length && withAddresses.size > 1)
+      return { line, entry: { text, problem: 'has more cells than the header' } };
 
-    // Google Contacts puts ` ::: ` before the spare addresses in a cell.
-    const email = emailColumns
-      .filter((column) => cells[column])
-      .filter((column, index) => index === 0 || !isSpare(column))
-      .map((column) => cells[column]?.split(' ::: ')[0])
-      .join('; ');
-    if (!email.includes('@')) return notAnAddress(text);
-
-    // A line that was typed below the table, such as `bob@example.com,cy@example.com`, only looks like a row.
-    // It has another address where the rows have a name or other text.
-    const hasOnlyAddresses = cells.every((cell) => cell === '' || cell.includes('@'));
-    if (hasOnlyAddresses && cells[textColumn] && cells[textColumn] !== email) return severalAddresses(text);
-
-    const isInactive = marks.some(({ column, value }) => value.test(cells[column] ?? ''));
-    return isInactive ? { text: email, problem: 'is marked as deactivated, or as a bot' } : readCell(email);
-  };
-  return body.map((row) => ({ line: row.line, entries: [readRow(row)] }));
-}
-
-/** The last row with the most known headings above the first address. The rows above it are titles. */
-function findHeader(rows: readonly Row[]): Row | null {
-  let header: Row | null = null;
-  let maxHeadings = 1;
-  for (const row of rows) {
-    if (row.line > TOP_LINES || row.text.includes('@')) break;
-
-    const headings = row.cells.filter(isHeading).length;
-    if (headings >= maxHeadings) [header, maxHeadings] = [row, headings];
-  }
-  return header;
+    // A spare address counts only if the columns before it are empty.
+    const filled = columnsWhere(row, isRecipient);
+    const used = filled.filter((column, index) => index === 0 || !spareColumns.has(column));
+    return { line, entry: readPerson(row, used) };
+  });
 }
 
 /** The columns with people's own addresses. Empty if the header does not tell. */
-function emailColumnsOf(header: Row, addressColumns: ReadonlySet<number>): readonly number[] {
-  const headings = header.cells.map(headingOf);
-  for (const wanted of EMAIL_HEADINGS) {
+function chooseColumns(header: Row, withAddresses: ReadonlySet<number>): readonly number[] {
+  const choices = [
+    columnsWhere(header, isEmail),
+    columnsWhere(header, isWorkEmail),
     // A column "Address" may also hold streets.
-    const columns = [...headings.keys()].filter(
-      (column) => headings[column] === wanted && (wanted !== 'address' || addressColumns.has(column)),
-    );
-    if (columns.length > 0) return columns.slice(0, MAX_EMAIL_COLUMNS);
-  }
-
-  // No heading tells, but perhaps only one column has addresses. A vague heading alone does not make a
-  // header, because `Ben,,Business Contacts` is a person's row.
-  return headings.includes('name') && addressColumns.size === 1 ? [...addressColumns] : [];
+    columnsWhere(header, (cell, column) => isAddress(cell) && withAddresses.has(column)),
+    header.cells.some(isName) && withAddresses.size === 1 ? [...withAddresses] : [],
+  ];
+  return choices.find((columns) => columns.length > 0) ?? [];
 }
+
+/** Returns null unless each row has several cells, and only one column has addresses. */
+export function readWithoutHeader(rows: readonly Row[], lines: readonly string[]): Entries | null {
+  const columns = [...columnsWithAddresses(rows)];
+  if (columns.length !== 1 || rows.some(({ cells }) => cells.length < 2)) return null;
+
+  // Neither `ann@example.com; Sales` nor a single `ann,lee@example.com` is safe to read as a row.
+  if (lines.some((line) => SIGN_OF_SERIES.test(line))) return null;
+  if (rows.length === 1 && !lines.some((line) => line.includes('\t'))) return null;
+
+  return rows.map((row) => ({ line: row.line, entry: readPerson(row, columns) }));
+}
+
+/** Reads the one address that a row must have in these columns. */
+function readPerson({ cells, text }: Row, columns: readonly number[]): Entry {
+  const email = columns.map((column) => cells[column]?.split(GOOGLE_SEPARATOR)[0]).join('; ');
+  if (!email.includes('@')) return notAnAddress(text);
+
+  const [entry = notAnAddress(email), ...others] = readSeries(email);
+  if (typeof entry !== 'string') return entry;
+  if (!others.every((other) => typeof other === 'string')) return notAnAddress(email);
+  if (!others.every((other) => isSameAddress(other, entry))) return { text: email, problem: 'has several' };
+
+  // A domain without a period may continue in the next cell, as in `ann@example,com`.
+  return entry.includes('.', entry.indexOf('@')) ? entry : notAnAddress(email);
+}
+
+const columnsWhere = ({ cells }: Row, test: (cell: string, column: number) => boolean): readonly number[] =>
+  cells.flatMap((cell, column) => (test(cell, column) ? [column] : []));
+
+const columnsWithAddresses = (rows: readonly Row[]): ReadonlySet<number> =>
+  new Set(rows.flatMap((row) => columnsWhere(row, (cell) => cell.includes('@'))));
