@@ -231,7 +231,7 @@ export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown
 
   const value = valueAt(root, issue.path);
   const key = formatKeyPath(issue.path);
-  if (typeof value === 'string' && isGarbled(value)) return { key, what: NOT_UTF_8 };
+  if (value !== undefined && isGarbled(shorten(value))) return { key, what: NOT_UTF_8 };
 
   const rule =
     issue.code === 'invalid_type' && issue.expected === 'object' && key === null

@@ -119,6 +119,7 @@ describe('loading a configuration', () => {
     ['such a folder below the home folder', 'latin1', textWith({ dataDir: '~/Büro' })],
     ['a secret file in Windows-1252', 'latin1', textWith({ secretFile: 'Schlüssel' })],
     ['a value in Windows-1252', 'latin1', textWith({ signUp: 'geöffnet' })],
+    ['a misplaced value in Windows-1252', 'latin1', textWith({ dataDir: ['Büro'] })],
     ['a key in Windows-1252', 'latin1', textWith({ größe: 1 })],
     ["Windows-1252's curly quotes", 'latin1', '{\x93nodes\x94: []}'],
   ])('names the encoding, and shows no garbled letters, for %s', (_, encoding, text) => {

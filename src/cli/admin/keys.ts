@@ -181,6 +181,7 @@ async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise
 /** Adds a secret to a cluster that has none. Nodes without it may still connect until `finish`. */
 function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresses[]): number {
   const file = join(dirname(config.file), SECRET_FILE_NAME);
+  const newText = withValue(readText(config.file), ['secretFile'], `./${SECRET_FILE_NAME}`);
 
   // An existing file was copied from another machine, or left by an earlier attempt. It is kept, and is read
   // only to throw if it is invalid.
@@ -191,7 +192,9 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
     if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   }
 
-  addSecretFileToConfig(config.file);
+  // Write in place, so that the file keeps its owner and permissions. Loading it verifies the edit.
+  writeFileSync(config.file, newText);
+  loadConfig(config.file);
 
   return succeed(
     `Created ${file} and added it to ${config.file}. Nodes with that file now require passwords, and use the secret after a restart. Next:`,
@@ -208,14 +211,6 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
       ['Once all nodes have restarted, require encrypted connections:', ['npx --no conclave secret finish']],
     ]),
   );
-}
-
-/** Adds `secretFile` to the configuration, and preserves the rest of the hand-written file. */
-function addSecretFileToConfig(file: string): void {
-  // Write in place, so that the file keeps its owner and permissions.
-  writeFileSync(file, withValue(readText(file), ['secretFile'], `./${SECRET_FILE_NAME}`));
-  // Throws if the edit has made the file invalid.
-  loadConfig(file);
 }
 
 /** Creates the secret file that the configuration already refers to. */
