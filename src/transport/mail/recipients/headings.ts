@@ -23,11 +23,12 @@ export const isEmail = oneOf(`Email, Emails, Mail, Email address, Email addresse
   Indirizzo posta elettronica, Почта, メール, メールアドレス, 邮箱, 电子邮件, 이메일`);
 
 export const isWorkEmail = oneOf(`Work email, Work email address, Email (work), Business email, Company email,
-  Corporate email, Employee email, Staff email, User email, User principal name, E-Mail (dienstlich),
-  E-Mail (geschäftlich), E-mail professionnel, Courriel professionnel, Correo de trabajo`);
+  Corporate email, Employee email, Staff email, User email, Member email, Your email, Your email address,
+  User principal name, E-Mail (dienstlich), E-Mail (geschäftlich), E-mail professionnel,
+  Courriel professionnel, Correo de trabajo`);
 
-export const isAddress = oneOf(`Address, Addresses, Recipient, Recipients, Invitees,
-  Adresse, Adressen, Dirección`);
+export const isAddress = oneOf(`Address, Addresses, Recipient, Recipients, Invitees, Contact, Contacts,
+  Contact email, Kontakt, Adresse, Adressen, Dirección`);
 
 export const isName = oneOf(`Name, Names, First name, Last name, Full name, Surname, Display name,
   Vorname, Nachname, Nom, Prénom, Nombre, Apellido, Apellidos, Nome, Naam, Namn, Navn`);

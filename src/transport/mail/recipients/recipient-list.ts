@@ -10,6 +10,7 @@
  * code reaches the wrong person.
  */
 
+import { isGarbled } from '../../../base/text-encoding.ts';
 import { quoteInput } from '../../../chat/text/visible-text.ts';
 import { readSeries, type Fault } from './entries.ts';
 import { rowsOf } from './rows.ts';
@@ -73,7 +74,6 @@ const WORD_SEPARATOR = /([ ,;]+)/;
 function describe({ text, problem }: Fault): string {
   // A file that is not UTF-8 has lost its accented letters. That matters only in an address, so other words
   // with such a letter are left out.
-  const isGarbled = (word: string): boolean => word.includes('\ufffd');
   const words = text.split(WORD_SEPARATOR);
   const garbledAddress = words.find((word) => isGarbled(word) && word.includes('@'));
   if (garbledAddress !== undefined)
