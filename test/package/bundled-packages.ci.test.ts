@@ -10,13 +10,16 @@ import { componentsOf } from './sbom-schema.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const PAGE_PACKAGES = [
+  '@exodus/bytes',
   '@noble/hashes',
   '@zxcvbn-ts/language-common',
+  'ansi-regex',
   'chrono-node',
   'emojibase-data',
   'gemoji',
   'highlight.js',
   'preact',
+  'strip-ansi',
   'uplot',
   'uqr',
 ];
