@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { ssoProviderName } from '../session/page-parameters.ts';
 import { isDeletionPending } from '../session/sso-login.ts';
-import { useStore } from '../session/store.ts';
+import { useDismissible } from '../session/store.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Dialog, Problem } from '../ui/elements.tsx';
 import { useCurrentPassword } from './current-password.tsx';
@@ -24,10 +24,7 @@ export const DeleteAccount = (props: DeleteAccountProps): JSX.Element => (
 
 /** Offers the deletion again after the visit to the provider. A sign-in alone must never delete anything. */
 export function PendingDeletion(props: DeleteAccountProps): JSX.Element | null {
-  const isPending = useStore(isDeletionPending);
-  const close = (): void => isDeletionPending.change(() => false);
-  // The next user of this tab must not get the dialog.
-  useEffect(() => close, []);
+  const [isPending, close] = useDismissible(isDeletionPending, false);
   if (!isPending) return null;
 
   return (
@@ -49,8 +46,6 @@ function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
   };
 
   const deleteAccount = async (): Promise<void> => {
-    if (password.isBusy) return;
-
     reset();
     const outcome = await password.run((typed) =>
       sendWithSignIn(chat, requestLine('delete-account', chat.state.account?.id ?? ''), typed),
@@ -70,7 +65,7 @@ function DeletionForm({ onDeleted, ...chat }: DeleteAccountProps): JSX.Element {
             variant="button danger"
             question={say('confirmDeleteAccount')}
             yes={say('deleteAccount')}
-            onYes={() => void deleteAccount()}
+            onYes={password.unlessBusy(deleteAccount)}
           >
             {say(password.isBusy ? 'oneMoment' : 'deleteAccount')}
           </ConfirmButton>

@@ -13,22 +13,14 @@ import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, Outcome } from '../session/chat-session.ts';
 import { pendingAddress } from '../session/sso-login.ts';
-import { useStore } from '../session/store.ts';
-import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
+import { useDismissible } from '../session/store.ts';
+import { FormActions, Status, statusOf, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { Dialog, Field } from '../ui/elements.tsx';
 import { useCurrentPassword } from './current-password.tsx';
 import { SignInAgain, needsSignIn, sendWithSignIn } from './sign-in-again.tsx';
 
-function statusOf(outcome: Outcome, mail: string): StatusMessage {
-  if (outcome.kind === 'refused') return { kind: 'refused', text: outcome.why };
-  return { kind: 'done', text: mail === '' ? say('mailRemoved') : say('mailLinkSent', { mail }) };
-}
-
-const Status = ({ status }: { readonly status: StatusMessage | null }): JSX.Element => (
-  <p class={status?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-    {status?.text}
-  </p>
-);
+const mailStatus = (outcome: Outcome, mail: string): StatusMessage | null =>
+  statusOf(outcome, mail === '' ? say('mailRemoved') : say('mailLinkSent', { mail }));
 
 interface MailSettingsProps extends ChatProps {
   readonly onSignedIn: () => void;
@@ -50,17 +42,14 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
     return () => removeEventListener('focus', reload);
   }, [session]);
 
-  const save = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (password.isBusy) return;
-
+  const save = async (): Promise<void> => {
     setStatus(null);
     const mail = shownAddress.trim();
     const outcome = await password.run((currentPassword) =>
       sendWithSignIn({ state, session }, requestLine('mail', mail), currentPassword, onSignedIn),
     );
 
-    setStatus(statusOf(outcome, mail));
+    setStatus(mailStatus(outcome, mail));
     setAwaitingSignIn(needsSignIn(outcome) ? mail : null);
     if (outcome.kind === 'done') await session.lists.load();
   };
@@ -74,7 +63,7 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
   return (
     <details>
       <summary>{say('mailAddress')}</summary>
-      <form class="passwords" onSubmit={(event) => void save(event)}>
+      <form class="passwords" onSubmit={password.unlessBusy(save)}>
         <p class="soft">{say('mailHelp')}</p>
         <Field
           label={say('mailAddress')}
@@ -103,16 +92,13 @@ export function MailSettings({ state, session, onSignedIn }: MailSettingsProps):
 
 /** Saves the address for which the user has been to the single sign-on provider, and shows the outcome. */
 export function PendingAddress({ session }: Pick<ChatProps, 'session'>): JSX.Element | null {
-  const mail = useStore(pendingAddress);
+  const [mail, close] = useDismissible(pendingAddress, null);
   const [status, setStatus] = useState<StatusMessage | null>(null);
-  const close = (): void => pendingAddress.change(() => null);
-  // The next user of this tab must not get the address.
-  useEffect(() => close, []);
 
   useEffect(() => {
     if (mail === null) return;
     void session.command(requestLine('mail', mail)).then(async (outcome) => {
-      setStatus(statusOf(outcome, mail));
+      setStatus(mailStatus(outcome, mail));
       await session.lists.load();
     });
   }, [session, mail]);

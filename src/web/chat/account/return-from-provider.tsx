@@ -8,7 +8,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { requestLine } from '../../../client/request-lines.ts';
 import { say } from '../i18n/say.ts';
-import type { ChatProps, ChatSession } from '../session/chat-session.ts';
+import type { ChatProps, ChatSession, Outcome } from '../session/chat-session.ts';
 import { hasSsoTicket, ssoProviderName } from '../session/page-parameters.ts';
 import {
   completeSsoLogin,
@@ -82,19 +82,15 @@ function LinkDialog({ state, session, onPassword, onClose }: LinkDialogProps): J
   const password = useCurrentPassword({ state, session });
   const name = ssoProviderName() ?? '';
 
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (password.isBusy) return;
-
-    await password.run(async (typed) => {
+  const verify = (): Promise<Outcome> =>
+    password.run(async (typed) => {
       onPassword(typed);
       return { kind: 'done' };
     });
-  };
 
   return (
     <Dialog title={say('signInWith', { name })} onClose={onClose}>
-      <form class="passwords" onSubmit={(event) => void submit(event)}>
+      <form class="passwords" onSubmit={password.unlessBusy(verify)}>
         <p>{say('linkByPassword', { account: state.account?.name ?? '', name })}</p>
         {password.field}
         <Problem text={password.problem} />

@@ -36,3 +36,13 @@ export function useStore<Value>(store: Store<Value>): Value {
   }, [store]);
   return value;
 }
+
+/**
+ * Returns a store's value, and a function that resets it to `none`. Unmounting resets it too, because the
+ * next user of this tab must not see it.
+ */
+export function useDismissible<Value>(store: Store<Value>, none: Value): readonly [Value, () => void] {
+  const dismiss = (): void => store.change(() => none);
+  useEffect(() => dismiss, []);
+  return [useStore(store), dismiss];
+}

@@ -155,12 +155,7 @@ export function FieldForm({
     if (empty === 'not-sent') setText('');
   };
 
-  const status = (
-    <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-      {outcome?.kind === 'refused' && outcome.why}
-      {outcome?.kind === 'done' && say(button === say('save') ? 'savedNow' : 'done')}
-    </p>
-  );
+  const status = <Status status={statusOf(outcome, say(button === say('save') ? 'savedNow' : 'done'))} />;
 
   return (
     <form class={children === undefined ? 'field-form' : 'stack'} onSubmit={(event) => void submit(event)}>
@@ -472,3 +467,12 @@ export interface StatusMessage {
   readonly kind: 'done' | 'refused';
   readonly text: string;
 }
+
+export const statusOf = (outcome: Outcome | null, success: string): StatusMessage | null =>
+  outcome && { kind: outcome.kind, text: outcome.kind === 'done' ? success : outcome.why };
+
+export const Status = ({ status }: { readonly status: StatusMessage | null }): JSX.Element => (
+  <p class={status?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+    {status?.text}
+  </p>
+);
