@@ -1,3 +1,8 @@
+/*
+ * Lets users delete their own account. The cluster may ask for a recent sign-in first. With single sign-on,
+ * the user then leaves the page for the identity provider, and `PendingDeletion` appears on their return.
+ */
+
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestLine } from '../../../client/request-lines.ts';
@@ -22,7 +27,7 @@ export const DeleteAccount = (props: DeleteAccountProps): JSX.Element => (
   </details>
 );
 
-/** Offers the deletion again after the visit to the provider. A sign-in alone must never delete anything. */
+/** Asks for the confirmation again, because a sign-in alone must never delete anything. */
 export function PendingDeletion(props: DeleteAccountProps): JSX.Element | null {
   const [isPending, close] = useDismissible(isDeletionPending, false);
   if (!isPending) return null;

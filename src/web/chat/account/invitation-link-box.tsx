@@ -11,7 +11,10 @@ export interface NewInvitation {
   readonly note?: string;
 }
 
-/** Shows a new link below whom it is for, because a colleague's link would give a customer a full account. */
+/**
+ * Shows a new invitation link, under a heading that says whether it creates a full account or a guest's. The
+ * links look alike, and a customer who got the wrong one would have a full account.
+ */
 export function InvitationLinkBox(props: NewInvitation & { readonly label?: string }): JSX.Element {
   const { link, guestRoom, note = '', label = say('oneTimeSignUpLink') } = props;
   const role = guestRoom === undefined ? say('fullAccount') : say('guestOf', { room: guestRoom });

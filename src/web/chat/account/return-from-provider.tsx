@@ -1,7 +1,10 @@
 /*
- * Completes a single sign-on for a user who is signed in already. If it links their account, that identity
- * gets a lasting way in, so the user must give their password. The page asks for it only now, because neither
- * the password nor the connection that verified it outlasts the visit to the provider.
+ * Completes a single sign-on (SSO) for a user who is signed in already, when the browser returns from the
+ * identity provider.
+ *
+ * An account's first SSO links it to the identity at the provider, which can sign in to it from then on. So
+ * the user must confirm that with their password. The page asks only after the return, because leaving the
+ * page would lose the password.
  */
 
 import type { JSX } from 'preact';
@@ -27,7 +30,8 @@ export const signOnResult = new Store<(StatusMessage & { readonly isTicketExpire
 
 async function complete(session: ChatSession, proof: SsoProof, password?: string): Promise<void> {
   const name = ssoProviderName() ?? '';
-  const success = ssoSubject('unenrol') === null ? say('signedInWith', { name }) : say('factorIsOff');
+  const turnsOffSecondFactor = ssoSubject('unenrol') !== null;
+  const success = turnsOffSecondFactor ? say('factorIsOff') : say('signedInWith', { name });
 
   const outcome = await completeSsoLogin(session, proof, password);
   signOnResult.change(() =>
@@ -47,7 +51,7 @@ async function needsPassword(session: ChatSession): Promise<boolean> {
 }
 
 export function ReturnFromProvider({ state, session }: ChatProps): JSX.Element | null {
-  /** The proof of the single sign-on that waits for the password. */
+  /** The login ticket and this tab's code, while the dialog asks for the password. */
   const [waiting, setWaiting] = useState<SsoProof | null>(null);
 
   // A ticket in the address means that the user has just come back from the provider.

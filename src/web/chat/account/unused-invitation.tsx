@@ -1,6 +1,6 @@
 /*
- * What a signed-in user gets for an invitation's link, which can only create an account. Anybody can write
- * such a link, so it neither ends the login nor sends a command.
+ * The dialog for a user who opens an invitation link while signed in. Such a link can only create an account,
+ * so the dialog says that it was not used. It does not sign the user out, because anybody can forge a link.
  */
 
 import type { JSX } from 'preact';
@@ -17,10 +17,11 @@ import { isSigningIn } from './sign-in-state.ts';
 
 export function UnusedInvitation({ state }: { readonly state: ChatState }): JSX.Element | null {
   const link = useStore(invitationLink);
-  // The chat appears before a sign-up has ended. And until it has loaded, the login may turn out to be over.
+  // The chat is already shown while a sign-up uses the link. And a saved login may have expired, which is
+  // known only once the chat has loaded.
   const isUnused = !useStore(isSigningIn) && state.isLoaded && link !== null;
 
-  // Guests come back through the email that has invited them.
+  // Guests reuse the link in their invitation email to come back, so it opens their room without a dialog.
   const guestRoom = link?.guestRoom ?? '';
   const isInRoom = isUnused && isMemberOf(state.rooms.get(keyOf(guestRoom)));
   useEffect(() => {

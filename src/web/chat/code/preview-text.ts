@@ -10,7 +10,7 @@ export type Preview =
   | { readonly kind: 'undecodable' }
   | { readonly kind: 'binary' };
 
-/** A crash or a rotation leaves such a run in a log. UTF-32 has at most three zeros in a row. */
+/** A crash or a log rotation leaves zeros in a file. UTF-32 has at most three zeros in a row. */
 // oxlint-disable-next-line no-control-regex
 const RUN_OF_ZEROS = /\0{4,}/g;
 
@@ -31,13 +31,13 @@ export function previewOf(bytes: Uint8Array, isWhole: boolean, extension: string
   return { kind: 'text', text: linesOf(stripAnsi(text), extension).map(asOnScreen).join('\n'), isWhole };
 }
 
-/**
- * A carriage return without a line feed has two uses. A progress bar redraws its line after it, and some Mac
- * programs end each line with it. A log has line feeds too, either between lines or after a last `100%`.
- */
+/** A line feed between two lines, or after a percentage, as in `10%\r100% done\n`. */
+const SIGN_OF_LOG = /\n.|\d%[^%\r\n]*\r?\n/;
+
+/** In a log, a lone carriage return redraws a progress bar. Elsewhere it ends a line, as on old Macs. */
 function linesOf(text: string, extension: string): readonly string[] {
   const isTable = extension === 'csv' || extension === 'tsv';
-  const isLog = !isTable && /\n.|\d%[^%\r\n]*\r?\n/.test(text);
+  const isLog = !isTable && SIGN_OF_LOG.test(text);
   return text.split(isLog ? '\n' : /\r{1,2}\n|\r|\n/);
 }
 

@@ -1,4 +1,7 @@
-/* The rows of Later for the commands that the cluster has refused, or has not confirmed yet. */
+/*
+ * The view Later lists saved messages and timers, which are reminders and scheduled posts. This file has its
+ * rows for the commands that the cluster has refused, or has not confirmed yet.
+ */
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -44,19 +47,25 @@ export interface RefusedTimer extends Pick<LaterItem, 'kind' | 'to' | 'message'>
 
 /** Returns null for any other command, and for the change of an item that is gone. */
 function readTimer(refused: Refused, items: readonly LaterItem[]): RefusedTimer | null {
-  const [verb, first = '', second = ''] = (refused.command ?? '').split('|');
+  const [verb, ...fields] = (refused.command ?? '').split('|');
+
+  // `remind|WHEN|MESSAGE|TEXT`, where MESSAGE is empty unless the reminder is about one.
   if (verb === 'remind') {
-    const message = Number(second);
+    const message = Number(fields[1]);
     const commandFor = (when: string, text: string) =>
       requestLine(verb, when, message || '', escapeText(text));
     return { refused, kind: 'reminder', to: '', message, commandFor };
   }
+
+  // `schedule|TO|WHEN|TEXT`
   if (verb === 'schedule') {
-    const commandFor = (when: string, text: string) => requestLine(verb, first, when, escapeText(text));
-    return { refused, kind: 'post', to: first, message: 0, commandFor };
+    const [to = ''] = fields;
+    const commandFor = (when: string, text: string) => requestLine(verb, to, when, escapeText(text));
+    return { refused, kind: 'post', to, message: 0, commandFor };
   }
 
-  const item = verb === 'later-change' ? items.find(({ number }) => number === Number(first)) : undefined;
+  // `later-change|ITEM|WHEN|TEXT`
+  const item = verb === 'later-change' ? items.find(({ number }) => number === Number(fields[0])) : undefined;
   if (item === undefined) return null;
   return { ...item, refused, commandFor: (when, text) => changeCommand(item, when, text) };
 }
@@ -66,14 +75,16 @@ export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandP
   const [verb, target = ''] = command.split('|');
   const [title, failure] = TEXTS[verb as keyof typeof TEXTS];
   const dropped = state.later.find((item) => command === dropCommand(item));
+  const isRefused = 'why' in unsent;
   const [copyOutcome, copy] = useCopy(text);
 
-  // A past time is always refused, unless the item has it already. A new reminder comes at once instead.
+  // A retry with a past time would be refused, unless the item has that time already. A new reminder is the
+  // exception, because the session then sets it for now.
   const keepsTime = state.later.some(({ number, due }) =>
     command.startsWith(requestLine('later-change', number, due, '')),
   );
   const mayRetry = !hasTimePassed(command, Date.now()) || keepsTime || verb === 'remind';
-  const timer = 'why' in unsent ? readTimer(unsent, state.later) : null;
+  const timer = isRefused ? readTimer(unsent, state.later) : null;
 
   const dismiss = (): void => session.sender.dismiss(unsent);
   const retry = (): void => {
@@ -82,12 +93,12 @@ export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandP
   };
 
   return (
-    <IconRow icon={'why' in unsent ? 'warning' : 'clock'} isUrgent={'why' in unsent}>
+    <IconRow icon={isRefused ? 'warning' : 'clock'} isUrgent={isRefused}>
       <p class="soft">
         {title === 'sendLaterTo' ? say(title, { name: conversationName(state, target) }) : say(title)}
       </p>
       <RawText text={dropped?.text ?? text} />
-      {'why' in unsent ? (
+      {isRefused ? (
         <>
           <p class="problem" role="alert">
             {say(failure, { why: unsent.why })}
@@ -132,8 +143,8 @@ export function RefusedTimerDialog({ timer, state, session, onClose }: RefusedTi
   // The new command replaces the row. Otherwise a reload would leave both, and a post could go out twice.
   const onSending = () => {
     session.sender.dismiss(refused);
-    return (isReturned: boolean): void => {
-      if (isReturned) session.sender.refuse(refused);
+    return (mustRestoreRow: boolean): void => {
+      if (mustRestoreRow) session.sender.refuse(refused);
     };
   };
 

@@ -3,8 +3,9 @@
  * ten fit on the screen. So a row is drawn only once it comes near the viewport. Until then, a `Spacer` of an
  * estimated height stands in for it and its neighbors.
  *
- * A wrong estimate does not move the view. Rows above it cannot, because the scroll position is measured from
- * the bottom. For rows below it, the browser corrects the position (scroll anchoring).
+ * A wrong estimate must not move what the user is reading. One above the viewport cannot, because the scroll
+ * position is measured from the bottom. For one below it, the browser corrects the position (scroll
+ * anchoring).
  */
 
 import type { JSX } from 'preact';
@@ -43,7 +44,7 @@ interface DrawingInputs {
   readonly targetId: number | null;
   /** Whether the list needs its true heights, as for a jump to a message. */
   readonly needsAllRows: boolean;
-  /** The margin for a list that the user scrolls. */
+  /** Watches a wider margin than `OPENING_MARGIN_PX`, for when the user scrolls. */
   readonly watchAhead: Watch;
 }
 
@@ -52,7 +53,7 @@ interface Drawing {
   readonly drawn: DrawnRows | null;
   /** Call this when the user scrolls. */
   readonly drawAhead: () => void;
-  /** Ends the estimates for good. */
+  /** Draws all rows from now on. */
   readonly drawAll: () => void;
 }
 
@@ -63,21 +64,23 @@ export function useDrawnRows(
   const [isScrolled, setIsScrolled] = useState(false);
   const watchScreen = useNearness(scroller, OPENING_MARGIN_PX);
 
-  // A row that was drawn stays so, because it may have the focus or a selection.
-  const { current: state } = useRef({ ids: new Set<number>(), hasAll: !HAS_SCROLL_ANCHORING });
-  const { ids } = state;
-  const [drawCount, setDrawCount] = useState(0);
-  state.hasAll ||= needsAllRows;
+  // A row that was drawn stays so, because it may have the focus or a selection. These two are refs, so that
+  // new props can add rows within the same render.
+  const { current: ids } = useRef(new Set<number>());
+  const drawsAll = useRef(!HAS_SCROLL_ANCHORING);
+  drawsAll.current ||= needsAllRows;
   useMemo(() => openingIds(pages, firstUnread).forEach((id) => ids.add(id)), [pages, firstUnread]);
 
+  // A change of the refs between renders needs a new one.
+  const [drawCount, setDrawCount] = useState(0);
+  const redraw = (): void => setDrawCount((count) => count + 1);
   const draw = useCallback((more: readonly number[]): void => {
     for (const id of more) ids.add(id);
-    setDrawCount((count) => count + 1);
+    redraw();
   }, []);
   const drawAll = (): void => {
-    if (state.hasAll) return;
-    state.hasAll = true;
-    draw([]);
+    if (!drawsAll.current) redraw();
+    drawsAll.current = true;
   };
 
   useEffect(() => {
@@ -88,22 +91,21 @@ export function useDrawnRows(
     return () => listening.abort();
   }, []);
 
-  // The anchor is measured during the render, before the rows replace their spacers. A jump needs none.
+  // Chromium's scroll anchoring fails if the list shrinks so much that the old position lies beyond its top.
+  // So this notes a visible row's position before the spacers are replaced, and restores it afterward.
   const anchor = useMemo(() => (targetId === null ? anchorIn(scroller.current) : null), [drawCount]);
-
-  // Chromium does not correct the position if the old one lies beyond the top of a list that has shrunk.
   useLayoutEffect(() => {
     if (anchor !== null) restore(anchor);
   }, [anchor]);
 
-  // An observer reports only after the next paint, which would show a gap.
+  // Draws the spacers that are on the screen at once. `watch` reports only after a paint, which shows a gap.
   useEffect(() => {
     const missing = scroller.current === null ? [] : spacersOnScreen(scroller.current).flatMap(idsOf);
     if (missing.length > 0) draw(missing);
   }, [pages, targetId, drawCount]);
 
   return {
-    drawn: state.hasAll ? null : { ids, draw, watch: isScrolled ? watchAhead : watchScreen },
+    drawn: drawsAll.current ? null : { ids, draw, watch: isScrolled ? watchAhead : watchScreen },
     drawAhead: () => setIsScrolled(true),
     drawAll,
   };
@@ -133,7 +135,7 @@ export function hasSpacerBelow(scroller: HTMLElement): boolean {
 export interface PreparedRow {
   /** The IDs of its lines. */
   readonly ids: readonly number[];
-  /** False for a join that a later row reports. */
+  /** False for an empty row, such as Ann's join if the next row says `Ann and Ben joined`. */
   readonly takesSpace: boolean;
   readonly element: JSX.Element;
 }

@@ -1,7 +1,9 @@
 /*
- * Removes the names that earlier forwards have added to a text. Every release has written the same heading in
- * all languages, `**Ann** · #lobby · [time](https://node/#/17)`, with or without the room. Below it, an
- * action such as `/me waves` became `Ann waves`.
+ * Hides the authors and rooms in a text that quotes earlier forwards, before it is forwarded to where guests
+ * may read it. In every release and language, a forward is a quote of this form:
+ *
+ *   > **Ann** · #lobby · [time](https://node/#/17)     The heading. The room may be missing.
+ *   > Ann waves                                        The text. This one was the action `/me waves`.
  */
 
 /** Stands for a hidden author, and for the rest of a quote that was cut. */
@@ -15,7 +17,7 @@ const AUTHOR_END = `**${SEPARATOR}`;
 const MAX_AUTHOR_LENGTH = 200;
 /** A short bold line at which a quote was cut. It may be a heading that has lost its link. */
 const CUT_HEADING = /^\*\*.{0,400} …$/u;
-/** Splits a line into the marks of quotes and lists, and the rest. */
+/** Splits `> - text` into the marks of quotes and lists, `> - `, and the rest. */
 const MARKS = /^((?:> ?|[-*•] | )*)(.*)$/su;
 
 /** Returns the text without the authors and rooms of the forwards that it quotes, at any depth. */
@@ -25,7 +27,8 @@ export function withoutEarlierSources(text: string): string {
   const lines = text.split('\n').map((line) => {
     // Quoting has put a word joiner after each `@`, also within names. The next quote adds it again.
     const [, marks = '', rest = ''] = MARKS.exec(line.replaceAll('@\u2060', '@')) ?? [];
-    // Every second part is a link, so each text but the last precedes one.
+
+    // The parts alternate: text, link, text. So each text but the last precedes a link.
     const parts = rest
       .split(LINK)
       .map((part, at, all) => (at % 2 === 0 && at < all.length - 1 ? withoutSource(part, authors) : part));
@@ -37,12 +40,10 @@ export function withoutEarlierSources(text: string): string {
 
 /** Removes `**Ann** · #lobby · ` or either half from the end of a text, and adds the author to `authors`. */
 function withoutSource(text: string, authors: string[]): string {
-  const lastWord = text.endsWith(SEPARATOR) ? text.slice(0, -SEPARATOR.length).split(' ').at(-1) : undefined;
-  const hasRoom = lastWord?.includes('#') === true && !lastWord.endsWith('**');
-  const roomLength = hasRoom ? lastWord.length - lastWord.indexOf('#') + SEPARATOR.length : 0;
-  const rest = text.slice(0, text.length - roomLength);
+  const rest = withoutRoom(text);
   if (!rest.endsWith(AUTHOR_END)) return rest;
 
+  // The name lies between two `**`, and is not empty.
   const end = rest.length - AUTHOR_END.length;
   const start = rest.indexOf('**', end - MAX_AUTHOR_LENGTH - 2);
   if (start + 2 >= end) return rest;
@@ -50,11 +51,21 @@ function withoutSource(text: string, authors: string[]): string {
   return rest.slice(0, start);
 }
 
+/** Removes `#lobby · ` from the end of a text. A `#` within the bold name of an author is no room. */
+function withoutRoom(text: string): string {
+  if (!text.endsWith(SEPARATOR)) return text;
+
+  const before = text.slice(0, -SEPARATOR.length);
+  const roomStart = before.indexOf('#', before.lastIndexOf(' ') + 1);
+  return roomStart === -1 || before.endsWith('**') ? text : text.slice(0, roomStart);
+}
+
 /** Hides the name with which a quoted action begins, even if the quote was cut within that name. */
 function withoutActor(line: string, authors: readonly string[]): string {
   const actor = authors.findLast((name) => line.startsWith(`${name} `));
   if (actor !== undefined) return OMITTED + line.slice(actor.length);
 
+  // `Ann Lee waves` may have been cut to `Ann …`, and again to `Ann … …`.
   const beforeCut = line.replace(/(?<! …)(?: …)+$/u, '');
   return beforeCut !== line && authors.some((name) => name.startsWith(beforeCut)) ? OMITTED : line;
 }

@@ -1,22 +1,25 @@
-/* The commands of timers whose time has passed before the cluster has got them, as during an outage. */
+/*
+ * Recognizes a command for a reminder or a scheduled post (a timer) whose time has passed before it reached
+ * the cluster, as during an outage.
+ */
 
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import { rawLine, type RequestLine } from '../../../client/request-lines.ts';
 
-/** Matches a command that sets a timer. The groups are what precedes its time, and the time. */
+/** Captures the prefix and WHEN of `remind|WHEN|`, `schedule|TO|WHEN|` or `later-change|ITEM|WHEN|`. */
 const TIMER_COMMAND = /^(remind\||(?:schedule|later-change)\|[^|]*\|)([^|]*)\|/;
 
 /** Whether the command sets a timer to a single time, which is over. */
 export function hasTimePassed(command: string, nowMs: number): boolean {
-  // `Date.parse` would also find a time in some repeats.
+  // WHEN may be a rule for repeating, which `Date.parse` can mistake for a date. A time begins with its year.
   const time = TIMER_COMMAND.exec(command)?.[2] ?? '';
   return /^\d{4}-/.test(time) && Date.parse(time) < nowMs;
 }
 
 /**
- * Returns the command that delivers a new reminder at once, if the reply refuses it for being late; otherwise
- * null. A stored reminder would have arrived late too. Others read a post, so that waits for its author.
+ * If a new reminder was refused for being late, returns the command that delivers it now; otherwise null.
+ * A late post is not sent this way, because its author may no longer want others to read it.
  */
 export function lateReminderCommand({ line, text }: ClientReply, nowMs: number): RequestLine | null {
   const isTooLate = line.startsWith('remind|') && refusalIn(text)?.reason === 'time-passed';

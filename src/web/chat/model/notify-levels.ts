@@ -1,11 +1,12 @@
 /*
- * The levels to which a conversation can be unmuted. Muting replaces its level, and the cluster does not keep
- * the earlier one. So the page never assumes one without offering the other.
+ * The notification levels that a user can choose when unmuting a conversation. Muting overwrites the level,
+ * so the page cannot restore the earlier one, and offers both.
  */
 
 import type { ChatState } from './chat-state.ts';
 import { isDirectOrGroup } from './conversation.ts';
 
+/** The translation key of each level. */
 export const LEVEL_LABELS = { all: 'everyMessage', mentions: 'notifyMentions' } as const;
 
 type UnmutedLevel = keyof typeof LEVEL_LABELS;

@@ -1,6 +1,6 @@
 /*
- * The summaries behind the "3 replies" button below a message. The newest lines of a conversation include all
- * later ones, so the page usually counts their replies itself. Where it may lack some, it asks a node.
+ * The summaries behind the "3 replies" button below a message. The loaded lines usually reach the newest one,
+ * so they include all replies to them, which the page counts. Where it may lack some, it asks a node.
  *
  * A line's `about` is the ID of the message that it replies to, or 0. A comment is a reply that appears only
  * in its thread.
@@ -15,9 +15,11 @@ import { lastOrphanReply } from './threads.ts';
 
 /** The range of the shown lines whose threads may have more replies than the page finds; null if none. */
 export function rangeForNode({ pages, older, excerpt }: Conversation): IdRange | null {
-  // Any line after an excerpt may be a reply.
+  // An excerpt is old history, shown after a jump. Its replies may be among the unloaded lines after it.
   if (excerpt !== null) return { first: firstId(excerpt.pages) ?? 0, last: lastId(excerpt.pages) ?? 0 };
-  if (older === 'unknown') return null;
+
+  const hasHistory = older !== 'unknown';
+  if (!hasHistory) return null;
 
   // A thread may continue through a reply that is hidden from the user.
   const first = firstId(pages) ?? 0;
@@ -36,12 +38,28 @@ export function summarizeReplies(
   me: string,
   fromNode: ReplySummaries = new Map(),
 ): ReplySummaries {
+  const summaries = new Map(fromNode);
+
+  for (const [rootId, replies] of repliesByRoot(pages)) {
+    const summary = fromNode.get(rootId) ?? summarize(replies, me);
+    const areAllLoaded = summary.count === replies.length;
+    if (areAllLoaded && isOneReplyBelow(rootId, replies)) summaries.delete(rootId);
+    else summaries.set(rootId, summary);
+  }
+  return summaries;
+}
+
+interface PlacedReply {
+  readonly line: ConversationLine;
+  /** The ID of the message that the room shows directly above it. */
+  readonly aboveId: number;
+}
+
+/** Groups the replies by the ID of their thread's first message. */
+function repliesByRoot(pages: readonly Page[]): ReadonlyMap<number, readonly PlacedReply[]> {
   const rootById = new Map<number, number>();
-  const loaded = new Map<number, ReplySummary>();
-  /** For each message whose only reply is directly below it: the last line of that reply. */
-  const adjacentReplies = new Map<number, ConversationLine>();
-  /** The last message so far that the room shows. */
-  let previousId = 0;
+  const threads = new Map<number, PlacedReply[]>();
+  let aboveId = 0;
 
   for (const line of pages.flatMap(({ lines }) => lines)) {
     // A reply to a reply belongs to the same thread as that one.
@@ -49,38 +67,38 @@ export function summarizeReplies(
     if (isReply(line)) rootById.set(line.id, rootId);
     if (!isText(line) || line.isContinued === true) continue;
 
-    const isShownInRoom = line.isComment !== true;
     if (line.about > 0) {
-      const summary = withReply(loaded.get(rootId), line, me);
-      loaded.set(rootId, summary);
-
-      // A file without a caption, directly after the same author's reply, is part of that reply.
-      const adjacentReply = adjacentReplies.get(rootId);
-      const extendsReply =
-        adjacentReply?.id === previousId && adjacentReply.from === line.from && line.file?.caption === '';
-      const isOnlyReplyBelowRoot = summary.count === 1 && previousId === rootId;
-      if (isShownInRoom && (isOnlyReplyBelowRoot || extendsReply)) adjacentReplies.set(rootId, line);
-      else adjacentReplies.delete(rootId);
+      const replies = threads.get(rootId) ?? [];
+      replies.push({ line, aboveId });
+      threads.set(rootId, replies);
     }
-    if (isShownInRoom) previousId = line.id;
+    if (line.isComment !== true) aboveId = line.id;
   }
-
-  // An adjacent reply is not the only one if the node knows of more.
-  const summaries = new Map([...loaded, ...fromNode]);
-  for (const rootId of adjacentReplies.keys())
-    if (summaries.get(rootId)?.count === loaded.get(rootId)?.count) summaries.delete(rootId);
-  return summaries;
+  return threads;
 }
 
-function withReply(before: ReplySummary | undefined, reply: ConversationLine, me: string): ReplySummary {
-  const { count = 0, repliers = [], lastComment = 0 } = before ?? {};
-  const othersComment = reply.isComment === true && keyOf(reply.from) !== keyOf(me) ? reply.id : 0;
+/** Whether the room shows these as one reply directly below the message: a line, and its author's files. */
+const isOneReplyBelow = (rootId: number, replies: readonly PlacedReply[]): boolean =>
+  replies.every(({ line, aboveId }, at) => {
+    if (line.isComment === true) return false;
+
+    const previous = replies[at - 1]?.line;
+    if (previous === undefined) return aboveId === rootId;
+    return aboveId === previous.id && line.from === previous.from && line.file?.caption === '';
+  });
+
+function summarize(replies: readonly PlacedReply[], me: string): ReplySummary {
+  const lines = replies.map(({ line }) => line);
+  const newestFirst = [...new Set(lines.map(({ from }) => from).toReversed())];
+
+  // The user's reply counts as reading the earlier ones, unless they wrote it without having seen them.
+  const last = lines.findLast(({ isCrossed }) => !isCrossed);
+  const isOthersComment = last?.isComment === true && keyOf(last.from) !== keyOf(me);
 
   return {
-    count: count + 1,
-    lastTime: reply.time,
-    repliers: [...repliers.filter((name) => name !== reply.from), reply.from].slice(-MAX_REPLIERS),
-    // The user wrote a crossed reply without having seen the one before it.
-    lastComment: reply.isCrossed ? lastComment : othersComment,
+    count: lines.length,
+    lastTime: lines.at(-1)?.time ?? '',
+    repliers: newestFirst.slice(0, MAX_REPLIERS).toReversed(),
+    lastComment: isOthersComment ? last.id : 0,
   };
 }

@@ -1,4 +1,7 @@
-/* Chooses the part of a message that a search result shows, and finds the hits in it. */
+/*
+ * Chooses the part of a message that a search result shows, and finds the hits in it. Hits are found in the
+ * folded text, which ignores case and accents: `Straße` folds to `strasse`.
+ */
 
 import {
   foldForSearch,
@@ -11,6 +14,9 @@ import {
 const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
 /** Few lines are shown, so a text with its first hit beyond this offset starts shortly before that. */
 const MAX_HIT_OFFSET = 60;
+/** The characters that are then shown before the hit. */
+const LEAD_WITH_SPACES = 30;
+const LEAD_WITHOUT_SPACES = 15;
 
 export interface ExcerptPart {
   readonly text: string;
@@ -29,6 +35,7 @@ export function excerptOf(shown: string, source: string, query: string): readonl
   const text = [shown, source, withPercentsDecoded(source)].find(hasHit);
   if (pattern === null || text === undefined) return [{ text: shown, isHit: false }];
 
+  // `starts` and `ends` map an offset in the folded text back to its letter in `text`.
   const { folded, starts, ends } = foldWithOffsets(text);
   let at = excerptStart(text, starts[folded.search(pattern)] ?? 0);
   const parts: ExcerptPart[] = at > 0 ? [{ text: `… ${openSigns(text.slice(0, at))}`, isHit: false }] : [];
@@ -43,8 +50,9 @@ export function excerptOf(shown: string, source: string, query: string): readonl
   return [...parts, { text: text.slice(at), isHit: false }].filter((part) => part.text !== '');
 }
 
-/** The signs of a quote and of struck text that are open where an excerpt begins, which repeats them. */
+/** Returns the `“` of a quote and the `~~` of struck text, if the skipped text leaves them open. */
 function openSigns(skipped: string): string {
+  // In German, as in `„so“`, the same sign closes a quote.
   const isQuoted = skipped.lastIndexOf('“') > skipped.lastIndexOf('”') && !skipped.includes('„');
   const isStruck = (skipped.match(/(?<!~)~~(?!~)/g)?.length ?? 0) % 2 === 1;
   return `${isQuoted ? '“' : ''}${isStruck ? '~~' : ''}`;
@@ -63,10 +71,10 @@ function termsPattern(query: string): RegExp | null {
 function excerptStart(text: string, firstHit: number): number {
   if (firstHit <= MAX_HIT_OFFSET) return 0;
 
-  const wordStart = text.lastIndexOf(' ', firstHit - MAX_HIT_OFFSET / 2) + 1;
+  const wordStart = text.lastIndexOf(' ', firstHit - LEAD_WITH_SPACES) + 1;
   if (firstHit - wordStart <= MAX_HIT_OFFSET) return wordStart;
 
   // Japanese and long addresses have no spaces. Cutting by code points keeps an emoji's two halves together.
-  const before = Array.from(text.slice(firstHit - MAX_HIT_OFFSET, firstHit)).slice(-MAX_HIT_OFFSET / 4);
+  const before = Array.from(text.slice(firstHit - MAX_HIT_OFFSET, firstHit)).slice(-LEAD_WITHOUT_SPACES);
   return firstHit - before.join('').length;
 }

@@ -1,6 +1,11 @@
 /*
  * Tracks the search field's text, and whether its results are on the screen. The results have their own entry
  * in the browser's history, so Back leads from a result to them, and from them to the view that they cover.
+ *
+ * An entry's `search` is one of these:
+ * - An account and a query: the entry shows the results.
+ * - null: its search was ended, so it shows the covered view again.
+ * - undefined: it never had a search.
  */
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -18,7 +23,7 @@ interface Search {
   readonly onClick: (click: MouseEvent) => void;
 }
 
-/** @param isAtList tells whether the address names no view, so that there is no result to return from. */
+/** @param isAtList tells whether the address names no view, but only the sidebar. That empties the field. */
 export function useSearch(account: string, isAtList: () => boolean): Search {
   const [search, setSearch] = useState(() => {
     const query = storedQuery(account);
@@ -27,6 +32,7 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
   /** The address of the view that the results cover. */
   const covered = useRef(location.hash);
 
+  /** Shows or hides the results, as the current history entry says. */
   const followEntry = (): void => {
     const query = storedQuery(account);
     covered.current = location.hash;
@@ -38,7 +44,7 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
     setSearch((before) => ({ query: keepsQuery ? before.query : '', isShown: false }));
   };
 
-  /** Uncovers the view. A link to its own address makes no new entry. */
+  /** Ends this entry's search, for a link to the covered view. The browser makes no new entry for that. */
   const uncover = (): void => {
     if (historyEntry().search) updateHistoryEntry({ search: null });
     followEntry();
@@ -80,7 +86,8 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
 
     // The entry of an ended search only repeats the previous one, so the next view takes its place.
     const { search: stored, thread } = historyEntry();
-    if (stored !== null || thread !== undefined) return;
+    const isEndedSearch = stored === null && thread === undefined;
+    if (!isEndedSearch) return;
     click.preventDefault();
     location.replace(link.href);
   };

@@ -1,6 +1,6 @@
 /*
- * Asks a node for the reply summaries of the open conversation, while the loaded lines may lack replies
- * (`model/reply-summaries.ts`). Nodes push no summaries, so they are requested again after a change.
+ * Asks a node for the reply summaries ("3 replies") of the open conversation, where the loaded lines may lack
+ * replies (`model/reply-summaries.ts`). Nodes push no summaries, so they are requested again after a change.
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
@@ -34,20 +34,23 @@ export class SummaryLoader {
   /** Loads the summaries that are missing, when a conversation is opened or shows other lines. */
   load(name: string): void {
     const conversation = this.#state.value.conversations.get(keyOf(name));
-    const range = conversation === undefined ? null : rangeForNode(conversation);
-    const known = this.#isOpen(name) ? this.#requested : null;
+    const needed = conversation === undefined ? null : rangeForNode(conversation);
+    const loaded = this.#isOpen(name) ? this.#requested : null;
     this.#openConversation = name;
-    this.#requested = range;
+    this.#requested = needed;
 
-    // Summaries that were not kept current must not be shown again.
-    if (known === null || range === null) this.#replace(name, ALL_IDS, []);
-    if (range === null) return;
-    if (known === null) return void this.#fetch(name, range);
+    // Only the requested range is kept current, so any summaries from an earlier visit may be stale.
+    if (loaded === null || needed === null) {
+      this.#replace(name, ALL_IDS, []);
+      if (needed !== null) void this.#fetch(name, needed);
+      return;
+    }
 
-    if (range.first < known.first)
-      void this.#fetch(name, { first: range.first, last: Math.min(range.last, known.first - 1) });
-    if (range.last > known.last)
-      void this.#fetch(name, { first: Math.max(range.first, known.last + 1), last: range.last });
+    // Fetches what is needed before and after the loaded range.
+    if (needed.first < loaded.first)
+      void this.#fetch(name, { first: needed.first, last: Math.min(needed.last, loaded.first - 1) });
+    if (needed.last > loaded.last)
+      void this.#fetch(name, { first: Math.max(needed.first, loaded.last + 1), last: needed.last });
   }
 
   /** Loads the summaries again, because replies may have changed in this conversation. */
@@ -59,7 +62,7 @@ export class SummaryLoader {
     const name = this.#openConversation;
     if (name === null) return;
 
-    // The user may have left the conversation's view, which closes its excerpt.
+    // The range may have changed, as when the user has left the view of older history.
     this.load(name);
     if (this.#requested !== null) await this.#fetch(name, this.#requested);
   }
