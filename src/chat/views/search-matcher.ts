@@ -45,7 +45,7 @@ export class Matcher {
     this.#unknownNames = from.filter((name) => findKnown(reader.state, reader.account, name) === undefined);
   }
 
-  /** What the faster scan must look for. Every match has one of these. @param conversation null for any. */
+  /** What the faster scan must look for. Every match has one of these. */
   clues(conversation: ConversationIndex | null): readonly Clue[] {
     const words = this.#needsLink ? [HAS_LINK, ...this.#words] : this.#words;
     const byAuthor = { words, authors: this.#from, conversation };
@@ -67,7 +67,6 @@ export class Matcher {
     const text = this.#textOf(id);
     if (text === null) return null;
 
-    // Read the other lines of the message, if it may have any.
     const isWhole = !mayBePart(reader.head(id)?.kind ?? 'text', text);
     const ids = isWhole ? [id] : yield* this.#linesAround(id);
     const texts: (string | null)[] = [];
@@ -91,8 +90,8 @@ export class Matcher {
     if (line.wallTimeMs < this.#period.sinceMs || line.wallTimeMs >= this.#period.untilMs) return null;
 
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;
-    const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
-    if (!isFromSender && !this.#unknownNames.some((name) => has(`from:${name}`))) return null;
+    const isByAuthor = this.#from.length === 0 || names.includes(line.from.toLowerCase());
+    if (!isByAuthor && !this.#unknownNames.some((name) => has(`from:${name}`))) return null;
 
     if (this.#needsLink && !(yield* this.#hasLink(ids))) return null;
     return line;
@@ -125,8 +124,7 @@ export class Matcher {
   *#linesAround(id: MessageId): Pausing<readonly MessageId[]> {
     const reader = this.#reader;
 
-    // A message's lines have consecutive IDs, and all but the first are `continued`. `messageAround` finds
-    // them by calling `partAt` for the neighboring IDs. It needs no texts.
+    // A message's lines have consecutive IDs, and all but the first are `continued`.
     const partAt = (at: number) => {
       const head = reader.head(messageId(at));
       const isContinued = ((head?.flags ?? 0) & FLAG.continued) !== 0;

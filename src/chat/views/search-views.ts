@@ -2,10 +2,8 @@
  * Searches messages, by descending ID (`search`) or by descending time (`find`).
  *
  * Messages are stored in blocks called slabs, and each slab knows the range of its IDs and times. A search
- * takes the slabs in the order of their newest lines. It asks each for its candidates, and has the `Matcher`
- * check those. The "frontier" is the newest line of the slabs that are left. No later slab can have a match
- * above it, so a match there is "settled", and can be returned. If the searched conversations have few lines,
- * the search skips the slabs, and checks those lines.
+ * takes the slab with the newest line first, and has the `Matcher` check its candidates. Ranges overlap, so a
+ * match is "settled" in its place only once it is above the "frontier", the newest line of the slabs left.
  *
  * A page ends when it is full, or when its slabs have cost too much. That cost does not depend on what any
  * text says, so neither does the cursor. A line's time and ID never change, so no page skips or repeats a
@@ -14,7 +12,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
-import type { ConversationIndex, MessageId } from '../ids.ts';
+import type { MessageId } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import { buildHeap, takeLowest } from '../state/containers/min-heap.ts';
 import type { Candidate } from '../state/messages/search-texts.ts';
@@ -70,42 +68,24 @@ const LINES_PER_SLAB = 4;
 /** A page that ends early tries this many lines as its cursor. */
 const MAX_CURSOR_TRIES = 16;
 
-/** The two orders. By ID, all lines count as written at one time, so that their IDs decide. */
-const ORDERS = {
-  id: {
-    keyOf: ({ id }: TimePosition): number => id,
-    positionOf: ({ id }: TimePosition): TimePosition => ({ wallTimeMs: 0, id }),
-  },
-  time: {
-    keyOf: ({ wallTimeMs }: TimePosition): number => wallTimeMs,
-    positionOf: (line: TimePosition): TimePosition => line,
-  },
-};
-type Order = (typeof ORDERS)[keyof typeof ORDERS];
+/** Lines are ordered by this key, and then by their IDs. */
+type KeyOf = (line: TimePosition) => number;
+const BY_ID: KeyOf = ({ id }) => id;
+const BY_TIME: KeyOf = ({ wallTimeMs }) => wallTimeMs;
 
 /** Finds one page of the messages that match all terms, highest ID first. */
 export function* searchPage(reader: MessageReader, query: SearchQuery): Pausing<SearchPage | Refusal> {
   const before = { wallTimeMs: 0, id: query.below };
-  const page = yield* scan(reader, { ...query, hasLink: false, before }, ORDERS.id);
+  const page = yield* new Scan(reader, { ...query, hasLink: false, before }, BY_ID).page();
   return typeof page === 'string' ? page : { found: page.found, below: page.next?.id ?? SCAN_COMPLETE };
 }
 
 /** Finds one page of the messages that match all terms, newest first. */
-export const searchByTime = (
+export function* searchByTime(
   reader: MessageReader,
   query: TimeSearchQuery,
-): Pausing<TimeSearchPage | Refusal> => scan(reader, query, ORDERS.time);
-
-function* scan(
-  reader: MessageReader,
-  query: TimeSearchQuery,
-  order: Order,
 ): Pausing<TimeSearchPage | Refusal> {
-  const access = query.conversation === null ? null : accessByName(reader, query.conversation);
-  if (typeof access === 'string') return access;
-
-  const only = access?.conversation.index ?? null;
-  return yield* new Scan(reader, query, order).page(only);
+  return yield* new Scan(reader, query, BY_TIME).page();
 }
 
 /** A slab or a candidate in a heap. */
@@ -121,28 +101,33 @@ interface Ranked<Value> {
 class Scan {
   readonly #reader: MessageReader;
   readonly #query: TimeSearchQuery;
-  readonly #order: Order;
+  readonly #keyOf: KeyOf;
   readonly #matcher: Matcher;
   /** The newest matches so far, newest first. One more than a page holds shows that there is another page. */
   readonly #matches: Line[] = [];
   /** A line from each of the last slabs that were searched. A page that ends early may use one. */
   readonly #possibleCursors: MessageId[] = [];
 
-  constructor(reader: MessageReader, query: TimeSearchQuery, order: Order) {
+  constructor(reader: MessageReader, query: TimeSearchQuery, keyOf: KeyOf) {
     this.#reader = reader;
     this.#query = query;
-    this.#order = order;
+    this.#keyOf = keyOf;
     this.#matcher = new Matcher(reader, query.terms, query);
   }
 
-  /** @param only the conversation that the query names, if any. */
-  *page(only: ConversationIndex | null): Pausing<TimeSearchPage> {
+  *page(): Pausing<TimeSearchPage | Refusal> {
+    const { conversation } = this.#query;
+    const access = conversation === null ? null : accessByName(this.#reader, conversation);
+    if (typeof access === 'string') return access;
+
+    const only = access?.conversation.index ?? null;
     const scope = yield* SearchScope.of(this.#reader, only);
     const isCovered = (it: Candidate): boolean =>
       (only === null || it.conversation === only) && this.#mayCover(it, it);
     const search = yield* this.#reader.searchSlabs(this.#matcher.clues(only), isCovered);
     const slabs = yield* this.#newestFirst(search);
 
+    // A few lines are quicker to check one by one.
     const hasFewLines = scope.lineCount <= Math.min(LINES_PER_SLAB * slabs.length, budgets.directLines);
     if (hasFewLines) {
       for (const ids of scope.batches()) yield* this.#checkLines(ids);
@@ -172,17 +157,16 @@ class Scan {
   }
 
   #ranked<Value>(value: Value, newest: TimePosition): Ranked<Value> {
-    const key = this.#order.keyOf(newest);
+    const key = this.#keyOf(newest);
     return { key: -key, ceiling: key + SPREAD, value };
   }
 
   /** Whether the query may cover a message that has a line within these IDs and times. */
   #mayCover(lowest: TimePosition, highest: TimePosition): boolean {
     const { terms, before } = this.#query;
-    const { keyOf } = this.#order;
     const isInPeriod =
       highest.wallTimeMs + SPREAD >= terms.sinceMs && lowest.wallTimeMs - SPREAD < terms.untilMs;
-    return isInPeriod && (before === null || keyOf(lowest) - SPREAD <= keyOf(before));
+    return isInPeriod && (before === null || this.#keyOf(lowest) - SPREAD <= this.#keyOf(before));
   }
 
   /** Fills `#matches` until the page is full or no slab is left. Returns a page only if it stops earlier. */
@@ -262,7 +246,7 @@ class Scan {
   }
 
   #isOlder(a: TimePosition, b: TimePosition): boolean {
-    return isOlder(this.#order.positionOf(a), this.#order.positionOf(b));
+    return this.#keyOf === BY_ID ? a.id < b.id : isOlder(a, b);
   }
 
   #isBeforeCursor(line: TimePosition): boolean {
@@ -272,7 +256,7 @@ class Scan {
   /** Whether more than a page of matches is newer than this ID or time. */
   #isFullAbove(key: number): boolean {
     const extra = this.#matches[budgets.foundLines];
-    return extra !== undefined && this.#order.keyOf(extra) > key;
+    return extra !== undefined && this.#keyOf(extra) > key;
   }
 
   /**
@@ -281,7 +265,7 @@ class Scan {
    */
   *#pageAbove(frontier: number): Pausing<TimeSearchPage | null> {
     const reader = this.#reader;
-    const isSettled = (line: Line): boolean => this.#order.keyOf(line) > frontier;
+    const isSettled = (line: Line): boolean => this.#keyOf(line) > frontier;
     const found = this.#matches.filter(isSettled);
 
     // The oldest settled line makes the best cursor, because the next page then repeats the least work.

@@ -1,5 +1,5 @@
 /*
- * A binary min-heap in an array. The item at position n has a lower key than its two children, at 2n + 1
+ * A binary min-heap in an array. The item at position n has no higher key than its children, at 2n + 1
  * and 2n + 2. Unlike a sort, building one can pause, and costs little if only the first items are needed.
  */
 
@@ -11,7 +11,6 @@ interface Item {
   readonly key: number;
 }
 
-/** Rearranges the items into a heap. */
 export function* buildHeap(items: Item[], turn: Turn): Pausing<void> {
   // Only the first half of the positions has children.
   for (let at = items.length >> 1; at >= 0; at -= 1) {

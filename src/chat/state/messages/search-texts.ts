@@ -35,10 +35,7 @@ const AUTHOR = 32;
 const MAY_BE_PART = 36;
 const ROW_BYTES = 37;
 
-/**
- * The texts whose keys are computed together. All texts of a slab would make objects so large that only a
- * full garbage collection frees them.
- */
+/** All texts of a slab at once would make objects so large that only a full garbage collection frees them. */
 const ROWS_PER_BATCH = 400;
 
 const MARKS = [HAS_FILE, HAS_LINK];
@@ -71,10 +68,8 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
   const bytes = all.subarray(filterEnd);
   bytes.writeUInt32LE(rows.length);
 
-  const labels = new Set<string>();
   let [row, end] = [TABLE_AT, 0];
   for (const { line, offset, text, mayHaveOtherLines } of rows) {
-    const author = line.from.toLowerCase();
     end += bytes.write(text, textsAt + end);
     bytes.writeDoubleLE(line.id, row + ID);
     bytes.writeDoubleLE(line.wallTimeMs, row + TIME);
@@ -82,29 +77,35 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
     bytes.writeUInt32LE(offset, row + OFFSET);
     bytes.writeUInt32LE(line.conversation, row + CONVERSATION);
     bytes.writeUInt32LE(line.sender, row + SENDER);
-    bytes.writeInt32LE(hashOf(author), row + AUTHOR);
+    bytes.writeInt32LE(hashOf(line.from.toLowerCase()), row + AUTHOR);
     bytes.writeUInt8(Number(mayHaveOtherLines), row + MAY_BE_PART);
     row += ROW_BYTES;
-
-    for (const mark of [NO_MARK, ...MARKS.filter((it) => text.includes(it))])
-      labels.add(mark).add(byAuthor(author, mark)).add(inConversation(line.conversation, mark));
   }
 
-  const filter = all.subarray(0, filterEnd);
+  fillFilter(all.subarray(0, filterEnd), rows);
+  return all;
+}
+
+function fillFilter(filter: Uint8Array, rows: readonly Row[]): void {
   const add = (key: number): void => addKey(filter, key);
   for (let from = 0; from < rows.length; from += ROWS_PER_BATCH) {
     const batch = rows.slice(from, from + ROWS_PER_BATCH).map(({ text }) => text);
     visitKeysOfText(batch.join(''), add);
   }
+
+  const labels = new Set<string>();
+  for (const { line, text } of rows) {
+    const author = line.from.toLowerCase();
+    for (const mark of [NO_MARK, ...MARKS.filter((it) => text.includes(it))])
+      labels.add(mark).add(byAuthor(author, mark)).add(inConversation(line.conversation, mark));
+  }
   for (const label of labels) visitKeysOfLabel(label, add);
-  return all;
 }
 
 interface Row {
   readonly line: StoredLine;
   readonly offset: number;
   readonly text: string;
-  /** False if the line is certainly a whole message. */
   readonly mayHaveOtherLines: boolean;
 }
 
@@ -147,7 +148,7 @@ export interface Candidate extends TextOrigin {
   readonly offset: number;
 }
 
-/** What a message must have to match a search. It narrows the search down to candidates. */
+/** What a message must have to match a search. */
 export interface Clue {
   /** Words and marks, all of which are in some line of the message. */
   readonly words: readonly string[];
@@ -189,16 +190,12 @@ export class Probe {
     );
   }
 
-  /**
-   * Yields the candidates of each `rowsAtOnce` rows.
-   * @param searchTexts without the filter.
-   */
+  /** Yields the candidates of each `rowsAtOnce` rows. `searchTexts` come without their filter. */
   *candidatesIn(searchTexts: Uint8Array, rowsAtOnce: number): Generator<readonly Candidate[]> {
     const { buffer, byteOffset, length } = searchTexts;
     const table = new DataView(buffer, byteOffset, length);
     const textsAt = TABLE_AT + ROW_BYTES * table.getUint32(0, true);
     const texts = Buffer.from(buffer, byteOffset + textsAt, length - textsAt);
-
     const finders = this.#needles.map((needle) => new WordFinder(texts, needle));
 
     for (let from = TABLE_AT; from < textsAt; from += ROW_BYTES * rowsAtOnce) {

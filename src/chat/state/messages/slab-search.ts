@@ -1,10 +1,10 @@
 /*
  * Finds the "candidates" of one search, which are the texts that may match. `views/search-views.ts` asks for
- * them slab by slab, and checks each. A slab is a block of stored messages. It is "prepared" if it has search
- * texts (`search-texts.ts`); otherwise all its texts are candidates.
+ * them one slab (block of stored messages) at a time, and checks each. In a slab with search texts
+ * (`search-texts.ts`), a `Probe` finds them. In any other, all texts are candidates.
  *
- * The search keeps the slabs that existed when it began. Their bytes never change, so it also finds a message
- * that an edit or a compaction moves to another slab meanwhile. `index.moves` counts such moves.
+ * A search yields to other work whenever its `turn` is over. An edit or a compaction may then move a message,
+ * which `index.moves` counts. The search still finds it, because it keeps the slabs that it began with.
  */
 
 import { PendingReads, type Pausing } from '../../../base/cold-store.ts';
@@ -17,7 +17,7 @@ import type { MessageIndex } from './message-index.ts';
 import { newSlabRecord, type MessageSlab, type SearchTexts, type SlabRange } from './message-slab.ts';
 import { Probe, type Candidate, type Clue } from './search-texts.ts';
 
-/** Checking each message of a slab takes about this many times as long as scanning its search texts. */
+/** A slab without search texts takes about this many times as long. */
 const UNPREPARED_COST = 20;
 /** The search texts are scanned for at most this many words. The caller checks all. */
 const MAX_WORDS = 4;
@@ -29,7 +29,7 @@ const RECORD_UNITS = 4;
 export interface SearchedSlab {
   readonly number: number;
   readonly range: Readonly<SlabRange>;
-  /** The most that searching it costs, in bytes of prepared slabs. It does not depend on what texts say. */
+  /** The most that searching it costs, in bytes. It does not depend on what the texts say. */
   readonly cost: number;
 }
 
@@ -43,22 +43,22 @@ export interface SlabQuery {
 
 export function* beginSearch(index: MessageIndex, heap: MessageHeap, query: SlabQuery): Pausing<SlabSearch> {
   const { moves } = index;
-  const slabs: (MessageSlab | undefined)[] = [];
+  const listed: (MessageSlab | undefined)[] = [];
   for (const slab of heap.slabs) {
     while (query.turn.isOver()) yield;
     countEntries(1);
-    slabs.push(slab);
+    listed.push(slab);
   }
 
-  // A filter also has the words of texts that the user may not read, so a search's duration could hint at
-  // them. A chat that is small enough to scan quickly therefore does without filters.
+  // A message that has moved during a pause may be in none of these slabs, so list them anew, at once.
+  const slabs = index.moves === moves ? listed : heap.freeze();
+
+  // Each slab's Bloom filter also has the words of texts that the user may not read, so a search's duration
+  // could hint at them. A chat that is small enough to scan quickly therefore does without filters.
   const usesFilters = heap.bytes > budgets.unfilteredBytes;
 
-  // A message that has moved during a pause may be in none of the listed slabs, so they are listed anew.
-  const hasMoved = index.moves !== moves;
-  const search = new SlabSearch(index, hasMoved ? heap.freeze() : slabs, usesFilters, query);
-
-  for (const clue of query.clues) yield* search.lookFor(clue);
+  const search = new SlabSearch(index, slabs, usesFilters, query);
+  for (const clue of query.clues) yield* search.addProbe(clue);
   return search;
 }
 
@@ -68,18 +68,35 @@ export class SlabSearch {
   readonly #movesAtStart: number;
   readonly #usesFilters: boolean;
   readonly #probes: Probe[] = [];
-  readonly #isWanted: (candidate: Candidate) => boolean;
-  readonly #turn: Turn;
-  /** The memory that is reused for reading "cold" slabs, which are on the disk. */
+  readonly #query: SlabQuery;
+  /** Reused for each read from the disk. */
   #readBuffer: Uint8Array | undefined;
 
-  constructor(index: MessageIndex, slabs: FrozenSlabs, usesFilters: boolean, { isWanted, turn }: SlabQuery) {
+  constructor(index: MessageIndex, slabs: FrozenSlabs, usesFilters: boolean, query: SlabQuery) {
     this.#index = index;
     this.#slabs = slabs;
     this.#movesAtStart = index.moves;
     this.#usesFilters = usesFilters;
-    this.#isWanted = isWanted;
-    this.#turn = turn;
+    this.#query = query;
+  }
+
+  /** Only a probe's first word rules out slabs, so each word is tried on a sample, and the rarest wins. */
+  *addProbe(clue: Clue): Pausing<void> {
+    const words = clue.words.slice(0, MAX_WORDS);
+    const wordsToTry = this.#usesFilters && words.length > 1 ? words : [];
+    const step = Math.ceil(this.#slabs.length / SAMPLED_SLABS);
+
+    let best = { probe: new Probe({ ...clue, words }), passed: Infinity };
+    for (const word of wordsToTry) {
+      const probe = new Probe({ ...clue, words: [word, ...words.filter((it) => it !== word)] });
+      let passed = 0;
+      for (let number = 0; number < this.#slabs.length; number += step) {
+        while (this.#query.turn.isOver()) yield;
+        if (this.#passes(probe, this.#slabs[number])) passed += 1;
+      }
+      if (passed < best.passed) best = { probe, passed };
+    }
+    this.#probes.push(best.probe);
   }
 
   /** In no particular order. */
@@ -96,8 +113,7 @@ export class SlabSearch {
     const slab = this.#slabs[number];
     if (slab === undefined) return [];
 
-    const isWanted = (it: Candidate): boolean => this.#mayBeCurrent(it, number) && this.#isWanted(it);
-
+    const isWanted = (it: Candidate): boolean => this.#mayBeCurrent(it, number) && this.#query.isWanted(it);
     const searchTexts = slab.searchTexts?.bytes;
     if (searchTexts === undefined) return yield* this.#allTextsIn(slab, isWanted);
 
@@ -107,17 +123,17 @@ export class SlabSearch {
     const bytes = yield* this.#read(searchTexts, slab);
     const candidates: Candidate[] = [];
     for (const probe of probes)
-      for (const some of probe.candidatesIn(bytes, budgets.turn)) {
-        for (const it of some) if (isWanted(it)) candidates.push(it);
+      for (const batch of probe.candidatesIn(bytes, budgets.turn)) {
+        for (const it of batch) if (isWanted(it)) candidates.push(it);
 
         // A batch always counts as a whole turn. Otherwise the pauses would reveal hits in unreadable texts.
         countEntries(budgets.turn);
-        while (this.#turn.isOver()) yield;
+        while (this.#query.turn.isOver()) yield;
       }
     return candidates;
   }
 
-  /** False for a deleted or former text, to which the index does not point. After any move, always true. */
+  /** False for a text that was deleted or edited away. Once any message has moved, the index cannot tell. */
   #mayBeCurrent({ id, offset }: Candidate, slabNumber: number): boolean {
     return this.#index.moves !== this.#movesAtStart || this.#index.isStoredAt(id, slabNumber, offset);
   }
@@ -128,7 +144,7 @@ export class SlabSearch {
     const bytes = yield* resultOf<Uint8Array>((done) => searchTexts.readAll(done, this.#readBuffer));
     if (bytes !== undefined) return bytes;
 
-    // The caller did not wait. The unfinished read still writes to the buffer, so that cannot be reused.
+    // The unfinished read still writes to the buffer, so that cannot be reused.
     this.#readBuffer = undefined;
     return searchTexts.readAllSync();
   }
@@ -139,33 +155,13 @@ export class SlabSearch {
     return !this.#usesFilters || filter === null || probe.passes(filter);
   }
 
-  /** Adds a probe that begins with the clue's word that the fewest slabs have. */
-  *lookFor(clue: Clue): Pausing<void> {
-    const words = clue.words.slice(0, MAX_WORDS);
-    let best = { probe: new Probe({ ...clue, words }), passed: Infinity };
-
-    // Each word is tried as the first one, on a sample of the filters.
-    const step = Math.ceil(this.#slabs.length / SAMPLED_SLABS);
-    const wordsToTry = this.#usesFilters && words.length > 1 ? words : [];
-    for (const word of wordsToTry) {
-      const probe = new Probe({ ...clue, words: [word, ...words.filter((it) => it !== word)] });
-      let passed = 0;
-      for (let number = 0; number < this.#slabs.length; number += step) {
-        while (this.#turn.isOver()) yield;
-        if (this.#passes(probe, this.#slabs[number])) passed += 1;
-      }
-      if (passed < best.passed) best = { probe, passed };
-    }
-    this.#probes.push(best.probe);
-  }
-
   *#allTextsIn(slab: MessageSlab, isWanted: (it: Candidate) => boolean): Pausing<readonly Candidate[]> {
     const loaded = (yield* resultOf<MessageSlab>((done) => slab.load(done))) ?? slab.loadSync();
     const record = newSlabRecord();
     const candidates: Candidate[] = [];
 
     for (let offset = 0, next = 0; offset < loaded.usedBytes; offset = next) {
-      while (this.#turn.isOver()) yield;
+      while (this.#query.turn.isOver()) yield;
       countEntries(RECORD_UNITS);
       next = loaded.read(offset, record);
       const head = record.id === NO_MESSAGE ? null : decodeLineHead(record);
@@ -180,7 +176,7 @@ export class SlabSearch {
   }
 }
 
-/** Pauses until a read has called back. Returns undefined to a caller that does not wait for that. */
+/** Pauses until a read has called back. Returns undefined if it is resumed before that. */
 function* resultOf<Result>(read: (done: (result: Result) => void) => void): Pausing<Result | undefined> {
   const pending = new PendingReads();
   const finish = pending.add();
