@@ -21,6 +21,7 @@ interface Nested {
   readonly item: Fields;
   /** The names of the fields that lead to it, without the indexes of lists. */
   readonly path: readonly string[];
+  /** 0 for a field of the body. */
   readonly level: number;
   /** Whether an object around it has a title. It is then a detail, of which only an outcome matters. */
   readonly isDetail: boolean;
@@ -57,7 +58,6 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
   const routineCounts = new Map<string, number>();
 
   // The search is breadth-first, so that details cannot use up the budget before the main objects are read.
-  // The body itself gets no headline, so the levels begin at 0 with its fields.
   const root = { item: body, path: [], level: -1, isDetail: false, isInLongList: false };
   const queue = childrenOf(root, names);
   for (const nested of queue) {
@@ -65,11 +65,12 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
     const fields = budget.keys(nested.item).filter((name) => name === 'type' || mayPost(name));
     const headline = headlineOf(nested, fields);
     const { name, outcomes, title, details } = headline;
+    const hasOwnTitle = titleOf(nested.item) !== '';
 
     // Forty jobs that passed would hide the one that failed, so they come last. Mere names are only counted.
     if (nested.isInLongList && outcomes.length > 0 && outcomes.every(isRoutine)) {
       const key = `${name} (${outcomes.join(', ')})`;
-      if (titleOf(nested.item) !== '' || details !== '') routine.push(headline);
+      if (hasOwnTitle || details !== '') routine.push(headline);
       else routineCounts.set(key, (routineCounts.get(key) ?? 0) + 1);
       continue;
     }
@@ -77,7 +78,7 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
     const isShown = nested.isDetail ? hasNews(headline) : outcomes.length > 0 || title !== '';
     if (isShown) headlines.push(headline);
 
-    const isDetail = nested.isDetail || titleOf(nested.item) !== '' || (title !== '' && details !== '');
+    const isDetail = nested.isDetail || hasOwnTitle || (title !== '' && details !== '');
     for (const child of childrenOf({ ...nested, isDetail }, fields)) queue.push(child);
   }
 
@@ -118,7 +119,16 @@ function headlineOf({ item, path }: Nested, fields: readonly string[]): Headline
     return { name, outcomes: news, title: isCause ? handle : '', details: '' };
   }
 
-  // Other objects, such as builds and comments, get a made-up title like `deploy · production`.
+  return { name, outcomes, ...describeUntitled(item, fields, ownName, outcomes) };
+}
+
+/** Makes up a title such as `deploy · production` for a build, a comment or the like. */
+function describeUntitled(
+  item: Fields,
+  fields: readonly string[],
+  ownName: string,
+  outcomes: readonly string[],
+): Pick<Headline, 'title' | 'details'> {
   const page = firstText(item, PAGE_FIELDS);
   const url = urlOf(item);
   const link = page || (UNFIT_URL.test(url) ? '' : url);
@@ -131,7 +141,7 @@ function headlineOf({ item, path }: Nested, fields: readonly string[]): Headline
 
   const scope = outcomes.length > 0 ? SCOPE_FIELDS.map((field) => firstText(item, [field])) : [];
   const parts = [subject, ...scope].filter((part) => !outcomes.includes(part));
-  return { name, outcomes, title: joined(parts), details: link };
+  return { title: joined(parts), details: link };
 }
 
 /** Describes an object with a title, such as an issue, an alert or a card. */

@@ -10,17 +10,18 @@ const anyOf = (words: string): string => `(?:${words.trim().split(/\s+/).join('|
 
 /** Names that need not be shown, because `failed` says as much as `status=failed`. */
 const PLAIN_NAME = /^(?:status|state|result|conclusion|outcome|action)$/;
+
+const NOUN = anyOf(`status state result conclusion outcome action phase severity verdict decision health
+  resolution impact transition errors? failures? exit`);
+const SUFFIX = anyOf('code text message name value reason indicator');
+const WHOLE_NAME = anyOf('level event_type return_code response_code');
 /** Matches `status`, `build_result`, `exit_code`, `new_state_value` and the like. */
-const OUTCOME_NAME = new RegExp(
-  `(?:^|_)${anyOf(`status state result conclusion outcome action phase severity verdict decision health
-    resolution impact transition errors? failures? exit`)}(?:_${anyOf('code text message name value reason indicator')})?$` +
-    '|^(?:level|event_type|(?:return|response)_code)$',
-);
-/** Matches `is_ok` and `tests_passed`, but not the setting `on_success`. Their `false` is news too. */
-const VERDICT_NAME = new RegExp(
-  `(?:^|(?<!^on)_)${anyOf('success successful succeeded passed healthy approved')}$` +
-    `|^(?:is_)?${anyOf('ok up online available reachable valid paid merged resolved')}$`,
-);
+const OUTCOME_NAME = new RegExp(`(?:^|_)${NOUN}(?:_${SUFFIX})?$|^${WHOLE_NAME}$`);
+
+const SUCCESS = anyOf('success successful succeeded passed healthy approved');
+const GOOD_STATE = anyOf('ok up online available reachable valid paid merged resolved');
+/** Matches `tests_passed` and `is_ok`, but not the setting `on_success`. Their `false` is news too. */
+const VERDICT_NAME = new RegExp(`(?:^|(?<!^on)_)${SUCCESS}$|^(?:is_)?${GOOD_STATE}$`);
 /** A flag that is news only if it is set, such as `deleted` or `timed_out`. */
 const FLAG_NAME = /^(?:is_|has_|was_)?(?:[a-z]+ed|timed_out|draft|down|active|firing)$/;
 
@@ -70,10 +71,7 @@ function hasOutcomeWord(name: string, text: string): boolean {
   return OUTCOME_WORD.test(text) && !FREE_TEXT.test(name);
 }
 
-/**
- * Returns the outcomes in these fields of an object.
- * @param parentName the name of the field that holds the object.
- */
+/** Returns the outcomes in these fields of an object, which is itself in the field `parentName`. */
 export function outcomesIn(item: Fields, names: readonly string[], parentName: string): readonly string[] {
   // The `state` of a postal address is no outcome.
   if (names.some((name) => /(?:^|_)(?:city|zip|postal_code)$/i.test(name))) return [];
@@ -81,8 +79,8 @@ export function outcomesIn(item: Fields, names: readonly string[], parentName: s
   // Cards have their facts in pairs, such as `{"name": "Status", "value": "failed"}`.
   const isFact = PLAIN_NAME.test(snakeCase(asText(item['name'] ?? item['title'])));
 
-  // In Jira's `"status": {"name": "Done"}`, the name is the outcome. In Bitbucket's `commit_status`, the name
-  // is that of the build. The difference is that this object has a `state` of its own.
+  // In Jira's `"status": {"name": "Done"}`, the name is the outcome. Not so in Bitbucket's
+  // `commit_status`, which has a `state` of its own.
   const hasOwnState = names.some((name) => PLAIN_NAME.test(name) && typeof item[name] === 'string');
   const isStatus = !hasOwnState && OUTCOME_NAME.test(snakeCase(parentName));
 
