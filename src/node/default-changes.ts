@@ -1,11 +1,9 @@
 /*
- * Decides which of a chat's settings must change before a node serves it. `safe-defaults.ts` submits the
- * commands.
+ * Decides which of a chat's settings must change before a node serves it. `safe-defaults.ts` submits them.
  *
- * The state machine begins with `OLD_DEFAULTS`: open sign-up, and limits that delete history. Earlier
- * releases left many clusters so. Each such value is "switched" to `SAFE_VALUES`, unless the audit log or a
- * configuration shows that an operator chose it. A new chat also gets its file's limits and its first
- * invitation.
+ * The state machine begins with `OLD_DEFAULTS`: open sign-up, and limits that delete history. Each such value
+ * is "switched" to `SAFE_VALUES`, unless the audit log or a configuration shows that an operator chose it. A
+ * new chat also gets its file's limits and its first invitation.
  *
  * Two markers among the shared settings record that sign-up and the limits are decided. Every snapshot and
  * backup has them, and release 1.2.0 keeps but ignores them, so nothing is switched twice.
@@ -41,10 +39,7 @@ const SAFE_VALUES: Values = { registration: 'invited', whenFull: 'refuse', ...KE
 const SETTING_NAMES = Object.keys(OLD_DEFAULTS) as readonly Setting[];
 const LIMIT_NAMES = SETTING_NAMES.filter((name) => name !== 'registration');
 
-/**
- * A marker's value is the cluster time of the decision. The audit log's dates are no substitute, because
- * after an outage they lag until most nodes have reported their clocks.
- */
+/** Each holds the cluster time of its decision, because the audit log's dates lag after an outage. */
 const SIGN_UP_MARKER = 'decided.signUp';
 const LIMITS_MARKER = 'decided.limits';
 
@@ -66,21 +61,23 @@ const isNew = (chat: Chat): boolean => chat.people().lastAccountIndex === 0;
 /** What a node with this configuration must submit; null if there is nothing. */
 export function dueChanges(chat: Chat, config: ClusterConfig): Changes | null {
   const { sharedSettings } = chat.people();
+  const commands: CommandBody[] = [];
+  const markers: string[] = [];
 
-  // A trial (a cluster without a secret) stays open. It gets no marker, so a later secret switches it.
+  // A trial, which has no secret, is open by default. It gets no marker, so a later secret switches it.
   const isOpenTrial = !isStrict(config) && config.signUp !== 'invited';
-  const isSignUpDue = !isOpenTrial && !sharedSettings.has(SIGN_UP_MARKER);
-  const areLimitsDue = !sharedSettings.has(LIMITS_MARKER);
+  if (!isOpenTrial && !sharedSettings.has(SIGN_UP_MARKER)) {
+    commands.push(...signUpCommands(chat, config));
+    markers.push(SIGN_UP_MARKER);
+  }
+  if (!sharedSettings.has(LIMITS_MARKER)) {
+    commands.push(...limitCommands(chat, config));
+    markers.push(LIMITS_MARKER);
+  }
 
-  // If this node's file chooses an old value, the node that switched could not know. So undo that switch.
-  const overridden = recentSwitches(chat).filter((name) => isChosenInFile(config, name));
-
-  const commands = [
-    ...(isSignUpDue ? signUpCommands(chat, config) : []),
-    ...(areLimitsDue ? limitCommands(chat, config) : []),
-    ...undoCommands(chat, overridden),
-  ];
-  const markers = [...(isSignUpDue ? [SIGN_UP_MARKER] : []), ...(areLimitsDue ? [LIMITS_MARKER] : [])];
+  // Another node may have switched a value that this node's file chooses.
+  const toUndo = recentSwitches(chat).filter((name) => isChosenInFile(config, name));
+  commands.push(...undoCommands(chat, toUndo));
   return commands.length + markers.length === 0 ? null : { commands, markers };
 }
 
@@ -140,17 +137,11 @@ function setLimits(chat: Chat, base: ConversationLimits, changes: Partial<Values
   const { whenFull, storedMessages } = changes;
   const { historyDays = base.historyDays, historyLines = base.historyLines } = changes;
   const limits = { ...base, historyDays, historyLines };
+  const unchanged = { memoryMB: null, accounts: null, mailboxMessages: null };
 
   const commands: CommandBody[] = [];
   if (whenFull !== undefined) commands.push({ kind: 'when-full', mode: whenFull });
-  if (storedMessages !== undefined)
-    commands.push({
-      kind: 'limit-chat',
-      storedMessages,
-      memoryMB: null,
-      accounts: null,
-      mailboxMessages: null,
-    });
+  if (storedMessages !== undefined) commands.push({ kind: 'limit-chat', storedMessages, ...unchanged });
   if (!isDeepStrictEqual(limits, chat.conversations().limits)) commands.push({ kind: 'configure', limits });
   return commands;
 }
@@ -207,17 +198,16 @@ function isChosenInFile({ signUp, limits, origin }: ClusterConfig, name: Setting
 /** The settings that were switched recently, and that no operator has set since. */
 function recentSwitches(chat: Chat): readonly Setting[] {
   const { sharedSettings } = chat.people();
-  const recent = SETTING_NAMES.filter((name) => {
+  const values = valuesIn(chat);
+  const changes = lastChanges(chat);
+
+  return SETTING_NAMES.filter((name) => {
+    if (values[name] !== SAFE_VALUES[name] || changes.get(name)?.by !== SAFE_DEFAULTS) return false;
+
     // A marker is stored after its switch, so a switch without one counts as recent.
     const decidedAtMs = sharedSettings.get(name === 'registration' ? SIGN_UP_MARKER : LIMITS_MARKER);
     return decidedAtMs === undefined || chat.time.clusterMs - Number(decidedAtMs) < UNDO_WITHIN_MS;
   });
-
-  const values = valuesIn(chat);
-  const changes = lastChanges(chat);
-  return recent.filter(
-    (name) => values[name] === SAFE_VALUES[name] && changes.get(name)?.by === SAFE_DEFAULTS,
-  );
 }
 
 /** The audit log's newest entry about each setting, with the value that it set. */

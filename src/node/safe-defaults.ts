@@ -3,11 +3,12 @@
  * command could sign up a stranger or delete old messages. The leader usually makes them. A leader of release
  * 1.2.0 does not, so the other nodes step in after a moment.
  *
- * A node passes an unconfirmed command on to each new leader, so a command can arrive after another node has
- * finished, and undo what an operator has chosen since. Therefore only one node may have changes in flight.
- * Each first writes a claim to the audit log. The earliest claim wins, among those whose incarnation (run of
- * the node) is still current; the log ignores the commands of any other. The winner's last command stores the
- * markers, and ends all claims.
+ * Only one node may have changes in flight, because a late command could undo what an operator has chosen
+ * since. So the nodes take three steps:
+ * 1. Each writes a "claim" to the audit log.
+ * 2. The earliest claim wins, among those whose incarnation (run of the node) is still current. The log
+ *    ignores the commands of any other incarnation.
+ * 3. The winner submits the changes. Its last command stores the markers, and ends all claims.
  */
 
 import type { ChatMachine } from '../chat/chat-machine.ts';
@@ -70,23 +71,22 @@ export class SafeDefaults {
 
     const incarnation = this.#parts.incarnation();
     const claims = openClaims(machine);
-    const claimsAhead = claims.findIndex((it) => it.node === self && it.incarnation === incarnation);
-    const hasClaimed = claimsAhead !== -1;
+    const ownClaim = claims.find((it) => it.node === self && it.incarnation === incarnation);
 
     // A node whose claim is open must end it, even if nothing is left to do.
     const changes = dueChanges(machine, config);
-    if (changes === null && !hasClaimed) return this.#finish();
+    if (changes === null && ownClaim === undefined) return this.#finish();
     if (incarnation === null) return;
 
-    if (!hasClaimed) {
+    if (ownClaim === undefined) {
       this.#dueSinceMs ??= nowMs;
       if (!isLeader() && nowMs - this.#dueSinceMs < LEADER_FIRST_MS) return;
 
       // A claim deletes a setting that does not exist, which leaves only an audit entry. `clock` dates it.
       const claim = store([{ name: `claim.${self}.${incarnation}`, value: null }]);
-      return this.#submit([{ kind: 'clock', wallTimeMs: wallTimeMs() }, claim], nowMs, () => undefined);
+      return this.#submit([{ kind: 'clock', wallTimeMs: wallTimeMs() }, claim], nowMs);
     }
-    if (claimsAhead > 0) return;
+    if (ownClaim !== claims[0]) return;
 
     // Omit markers beyond the limit of shared settings. A refused command would never end the claims.
     const freeSlots = MAX_SHARED - machine.people().sharedSettings.size;
@@ -98,11 +98,11 @@ export class SafeDefaults {
   }
 
   /** Commands are applied in the order of their submission, so the last one's outcome covers all. */
-  #submit(commands: readonly CommandBody[], nowMs: number, onApplied: () => void): void {
+  #submit(commands: readonly CommandBody[], nowMs: number, onApplied?: () => void): void {
     this.#nextStepAtMs = Infinity;
     this.#parts.submit(commands, (outcome) => {
       this.#nextStepAtMs = outcome === 'done' ? nowMs : nowMs + RETRY_MS;
-      if (outcome === 'done') onApplied();
+      if (outcome === 'done') onApplied?.();
     });
   }
 
