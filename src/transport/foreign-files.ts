@@ -56,9 +56,8 @@ export function* withoutFilesClosedTo(
 ): Pausing<CommandBody> {
   if (account === null) return yield* keepingOnly(views, body, () => false);
 
-  // The user may have a file only from a forward. `mayOpenByCopy` knows just the forwards that this node has
-  // read lately, and the client may have come from another node. So also check the messages that the command
-  // edits or links to.
+  // The user may have got a file in a forwarded message. `mayOpenByCopy` knows only the forwards that this
+  // node has read lately, so also check the messages that the command edits or links to.
   const linked: number[] = [];
   forEachText(body, (text) =>
     linked.push(...Array.from(text.matchAll(MESSAGE_LINK), ([, id]) => Number(id))),

@@ -1,8 +1,7 @@
 /*
- * Closes "open" accounts, which have no password, on a node with a secret. The rules let anybody log in to
- * such an account, read its mailbox and delete it. A trial may have left some behind, so the node refuses
- * those requests unless `openAccounts` is `everywhere`. Existing logins, app passwords and emailed password
- * links stay valid.
+ * The rules let anybody log in to an account without a password, read its mailbox and delete it. A trial may
+ * have left some behind. On a node with a secret they are "closed" to those requests, unless `openAccounts`
+ * is `everywhere`. Existing logins, app passwords and emailed password links stay valid.
  */
 
 import { oneLine, type Reply } from '../../chat/protocol/replies.ts';

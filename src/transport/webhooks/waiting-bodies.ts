@@ -119,21 +119,9 @@ const tooManyWaiting = (): HookError =>
   new HookError('rate-limited', 'Nothing was done: too many requests are waiting at this node.');
 
 /**
- * The phases of a request, in order. While it waits for the cluster, evicting it would free nothing. It is
- * then "pinned": other requests cannot evict it, and only its own growth can.
- */
-const PHASES = {
-  checkingCode: { isPinned: true },
-  /** Its body arrives, and waits for its turn to be parsed. */
-  reading: { isPinned: false },
-  posting: { isPinned: true },
-  /** Only for a form that may have files, while they are stored. */
-  streaming: { isPinned: false },
-} as const;
-
-/**
- * The memory of one request, from its arrival to its response. It counts in its lane's queue. If it grows
- * beyond a bound, it evicts the largest request of the largest owner, which may be itself.
+ * The memory of one request, from its arrival to its response. If it grows beyond a bound of its lane, it
+ * evicts the largest request of the largest owner, which may be itself. While it waits for the cluster to
+ * check its code or to store its post, evicting it would free nothing. So it is then pinned against others.
  */
 export class WaitingBody {
   /** Rejects with a `HookError` if the request has to make room for others. */
@@ -142,10 +130,7 @@ export class WaitingBody {
   readonly #request: LaneRequest;
   /** Resolves when the lane lets the route parse the body. */
   readonly #turn = Promise.withResolvers<void>();
-  /**
-   * The bytes that the request is known to hold: its head, and what `add` has counted. This is its size in
-   * the queue, except in `checkingCode`, when that also has an estimate for the unread body.
-   */
+  /** The request's head, and what `add` has counted. */
   #heldBytes: number;
 
   /**
@@ -169,15 +154,14 @@ export class WaitingBody {
 
     this.#heldBytes = headBytes(raw);
     if (!lane.queue.add(this.#request, { owner }, this.#heldBytes + unread)) throw tooManyWaiting();
-    this.#enter('checkingCode');
+    lane.queue.setPinned(this.#request, true);
   }
 
   /** Reads chunks until they end or exceed `maxBytes`, and resolves when it is their turn to be parsed. */
   async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
-    this.#enter('reading');
-
-    // From here on, the chunks count instead of the estimate of what Node has buffered.
     const { queue } = this.#lane;
+    queue.setPinned(this.#request, false);
+    // From here on, the chunks count instead of `unread`.
     queue.resize(this.#request, this.#heldBytes);
 
     const chunks: Buffer[] = [];
@@ -202,13 +186,13 @@ export class WaitingBody {
     this.#lane.awaitTurn(this.#request);
     await unlessEvicted(this.#turn.promise);
 
-    this.#enter('posting');
+    queue.setPinned(this.#request, true);
     return Buffer.concat(chunks);
   }
 
-  /** Streaming may take long, so the body ends its turn, which would hold up others. */
+  /** Call this before a form's files are stored. That may take long, so the body gives up its turn. */
   beginStreaming(): void {
-    this.#enter('streaming');
+    this.#lane.queue.setPinned(this.#request, false);
     this.#lane.endTurn(this.#request);
   }
 
@@ -221,10 +205,6 @@ export class WaitingBody {
   release(): void {
     this.#lane.queue.delete(this.#request);
     this.#lane.endTurn(this.#request);
-  }
-
-  #enter(phase: keyof typeof PHASES): void {
-    this.#lane.queue.setPinned(this.#request, PHASES[phase].isPinned);
   }
 }
 
