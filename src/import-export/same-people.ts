@@ -1,6 +1,5 @@
 /*
- * Applies and checks `conclave import --same`, which names the existing accounts that belong to people of the
- * export.
+ * Applies and checks `conclave import --same`, which names existing accounts of the export's people.
  *
  * An account is linked to a person by its "origin": the workspace and the person's ID in the export, such as
  * `slack T0001 U0042`. Suppose that `ann` existed, so a first import created `ann2` with that origin. An undo
@@ -33,19 +32,20 @@ export function findDuplicates(
 ): readonly Duplicate[] {
   const names = new Set(samePersonNames.map((name) => name.toLowerCase()));
   const namedAccounts = facts.people.filter(({ name }) => names.has(name.toLowerCase()));
-
-  // In Mattermost, a person's ID is their username, which can change hands. Several accounts have then held
-  // it, and the later ones have a suffix in their origin.
-  const holders = holdersOfUsernames(facts.people);
-  const withSuffixes = withReusedNames(archive, facts, samePersonNames);
   const accountsByOrigin = new Map(facts.people.map((it) => [it.origin, it]));
 
+  // Mattermost's IDs are usernames, which can change hands. The origins of later holders get a suffix.
+  const holders = holdersOfUsernames(facts.people);
+  const withSuffixes = withReusedNames(archive, facts, samePersonNames);
+
+  // An account that was imported from this workspace must have held the person's ID. Others go by name.
   const canBelongTo = (person: ArchivePerson, account: KnownPerson): boolean => {
     const isFromWorkspace = account.origin.startsWith(`${archive.origin} `);
     if (isFromWorkspace) return holders.get(originOf(archive, person))?.includes(account) === true;
     return account.name.toLowerCase() === preferredAccountName(person).toLowerCase();
   };
 
+  // A person's present account is a duplicate if `--same` does not name it, but names another that fits them.
   return archive.people.flatMap((person) => {
     const account = accountsByOrigin.get(originOf(withSuffixes, person));
     if (account === undefined || namedAccounts.includes(account)) return [];
@@ -100,13 +100,10 @@ export function duplicateProblems(
   return duplicates.flatMap(({ person, account: { name }, replacedBy }) => {
     const problem = `An earlier import gave the messages of ${replacedBy} to ${name}`;
     if (!isUndone) return [`${problem}. Remove it with --undo first.`];
-
-    const isParticipant = keptConversations.some(({ members }) => members.includes(person.id));
-    return isParticipant
-      ? [
-          `${problem}, and --undo has kept a private conversation of that account, which ${replacedBy} cannot get.`,
-          `To leave it to its other participants, delete ${name} first. To keep it, go on using ${name}.`,
-        ]
-      : [];
+    if (!keptConversations.some(({ members }) => members.includes(person.id))) return [];
+    return [
+      `${problem}, and --undo has kept a private conversation of that account, which ${replacedBy} cannot get.`,
+      `To leave it to its other participants, delete ${name} first. To keep it, go on using ${name}.`,
+    ];
   });
 }

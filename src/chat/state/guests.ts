@@ -64,12 +64,12 @@ export function readsOnlySinceJoin(
   if (room.groupAccounts === null || state.rules < VERSION_WITH.separatedGuests) return false;
   if (!isGuest(state, account)) return false;
 
-  // The exception is a guest whom an import added, and who has never left. Such a join has no line, so the
-  // last line up to it is an imported one. All of those are below `room.shownFrom`.
+  // A guest whom an import added, and who has never left, is exempt. A real join has a line of its own, but
+  // theirs follows an imported line, and those are below `room.shownFrom`.
   const [lastLine] = state.conversations.lines.of(room.index).before(since + 1, 1);
   if (lastLine !== undefined && lastLine >= room.shownFrom) return true;
 
-  // Another import raises `shownFrom` above real joins too. So it first marks those guests in this way.
+  // A later import raises `shownFrom` above real joins too, so it first sets their `readsFrom` to `since`.
   return readsFrom === since;
 }
 

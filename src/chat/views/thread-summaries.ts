@@ -35,8 +35,8 @@ export interface ThreadSummary {
   /** The authors of the latest replies, the most recent last. A `~` marks one without an account. */
   readonly repliers: readonly string[];
   /**
-   * The last reply, if it is another user's "comment", which is a reply that appears only in its thread.
-   * "Crossed" replies are skipped. The account sent those before it had seen the lines that precede them.
+   * The last reply, if it is another user's, and appears only in its thread (a "comment"). The account's own
+   * reply does not count as the last if it was "crossed": sent without having seen the lines before it.
    */
   readonly lastComment: MessageIdOrNone;
 }

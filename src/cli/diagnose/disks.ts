@@ -30,10 +30,7 @@ export function checkDisks(up: readonly NodeStatus[]): Findings {
   };
 }
 
-/**
- * Warns if the disk is filling fast or has too little space. Its free space has fallen by `shrunk.bytes` in
- * the last `shrunk.inMs` milliseconds.
- */
+/** The disk's free space has fallen by `shrunk.bytes` in the last `shrunk.inMs`. */
 function lowDiskSpace(
   { freeBytes, shrunk }: DiskStatus,
   { snapshot, diskFull, history }: NodeStatus,

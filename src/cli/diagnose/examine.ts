@@ -18,7 +18,7 @@ import { commandToStart } from '../output.ts';
 import { addressProblems } from './address-holders.ts';
 import { checkBackups } from './backup-age.ts';
 import { closedAccounts } from './closed-accounts.ts';
-import { groupByMessage, judgeCluster } from './cluster-health.ts';
+import { groupByMessage, judgeCluster, type Verdict } from './cluster-health.ts';
 import { differentSettings, redundantSettings, type SettingsReport } from './compare-settings.ts';
 import { checkDisks, checkFiles } from './disks.ts';
 import { checkExposure, checkGuests, missingHttps, plainUrlBesideTls } from './exposure.ts';
@@ -39,7 +39,6 @@ import { splitClusterAdvice } from './split-clusters.ts';
 import { compareSecrets, restartHints, secretHints } from './status-hints.ts';
 import { reportSwitch } from './switch-report.ts';
 
-/** The data that `conclave doctor` collects for its checks. */
 export interface Examination extends WaysIn {
   readonly answers: readonly NodeAnswer[];
   readonly members: readonly MemberStatus[];
@@ -57,22 +56,14 @@ export interface Examination extends WaysIn {
   readonly nowMs: number;
 }
 
-/**
- * How many days before a certificate expires the warnings start: 21 for this command, and 7 for the node's
- * own alarm. In those last days, this command shows the node's alarm instead of a warning of its own.
- */
+/** This command warns from 21 days before a certificate expires, until the node's own alarm takes over. */
 const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
 const SLOW_SYNC_MS = 250;
 
-/** Runs all checks on the collected status and configuration. Pure. */
 export function examine(examination: Examination): Findings {
   const { answers, settings, setUp } = examination;
   const up = runningNodes(examination);
   const verdict = judgeCluster(answers);
-  const outageText =
-    splitClusterAdvice(up) === null
-      ? 'The cluster does not accept messages'
-      : 'Users are split across clusters';
 
   const sections: readonly Findings[] = [
     checkDisks(up),
@@ -95,8 +86,7 @@ export function examine(examination: Examination): Findings {
     ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
 
-  // Being near a limit is a problem if the chat refuses new data there. A chat that deletes its oldest data
-  // instead stays near its limits by design, so it gets only a warning.
+  // A chat that deletes its oldest data stays near its limits by design, so it gets only a warning.
   const nearLimit = nearLimits(up, examination.spaceUsers ?? {});
   const refusesWhenFull = mostUpToDate(up)?.whenFull === 'refuse' || lastRefusal(up) !== undefined;
   const warnings = [...(refusesWhenFull ? [] : nearLimit), ...checkGuests(examination)];
@@ -114,8 +104,7 @@ export function examine(examination: Examination): Findings {
   return {
     toDo: [
       ...unreachableNodes(examination),
-      // With nodes that reject the key or are too old, the cluster may work although it seems down.
-      ...(verdict.healthy || answers.some(isUnreadable) ? [] : [`${outageText}: ${verdict.line}`]),
+      ...outage(examination, verdict),
       ...secretHints(answers),
       ...verdict.warnings,
       ...compareSecrets(up).hints,
@@ -134,13 +123,7 @@ export function examine(examination: Examination): Findings {
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.externalProblems ?? []),
     ],
-    unknown: [
-      ...sections.flatMap(({ unknown }) => unknown),
-      // `certificateDoubt` explains why some clients may reject a node's TLS certificate.
-      ...groupByMessage(up, ({ certificateDoubt }) =>
-        certificateDoubt === null ? [] : [certificateDoubt],
-      ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
-    ],
+    unknown: [...sections.flatMap(({ unknown }) => unknown), ...certificateDoubts(up)],
     ...(toSetUp.length === 0 ? {} : { toSetUp }),
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(information.length === 0 ? {} : { known: information }),
@@ -154,6 +137,14 @@ function unreachableNodes(examination: Examination): readonly string[] {
     if (isUnreadable(answer)) return `${answer.node}: ${answer.why}`;
     return `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`;
   });
+}
+
+function outage(examination: Examination, { healthy, line }: Verdict): readonly string[] {
+  // With nodes that reject the key or are too old, the cluster may work although it seems down.
+  if (healthy || examination.answers.some(isUnreadable)) return [];
+
+  const isSplit = splitClusterAdvice(runningNodes(examination)) !== null;
+  return [`${isSplit ? 'Users are split across clusters' : 'The cluster does not accept messages'}: ${line}`];
 }
 
 function differentVersions(examination: Examination): readonly string[] {
@@ -194,6 +185,11 @@ function checkCertificate(status: NodeStatus, nowMs: number): readonly string[] 
     ? [`the TLS certificate expires in ${durationText(remainingMs)}. Renew it`]
     : [];
 }
+
+const certificateDoubts = (up: readonly NodeStatus[]): readonly string[] =>
+  groupByMessage(up, ({ certificateDoubt }) => (certificateDoubt === null ? [] : [certificateDoubt])).map(
+    (doubt) => `whether all clients accept the certificate. ${doubt}`,
+  );
 
 function slowSyncs({ slowSyncMs }: NodeStatus): readonly string[] {
   if (slowSyncMs === null || slowSyncMs <= SLOW_SYNC_MS) return [];

@@ -1,7 +1,6 @@
 /*
  * The checks of `conclave doctor` for steps of an installation that are still missing. Each returns one
- * sentence per step, with its command or guide. The steps for backups and disks are in `nightly-backups.ts`
- * and `disks.ts`.
+ * sentence per step, with its command or guide.
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';

@@ -38,16 +38,16 @@ export function reportSwitch(answers: readonly NodeAnswer[]): SwitchReport {
 
   // The leader decides, so its view counts. If it reports none, another member stands in for it.
   const members = membersOf(answers).map(({ id }) => id);
-  const informed = up.filter(knowsVersionInUse);
-  const candidates = informed.filter(({ node, rulesSwitch }) => members.includes(node) && rulesSwitch);
-  const leader = findLeader(candidates) ?? candidates[0];
+  const caughtUp = up.filter(hasCaughtUp);
+  const reporting = caughtUp.filter(({ node, rulesSwitch }) => members.includes(node) && rulesSwitch);
+  const leader = findLeader(reporting) ?? reporting[0];
   if (leader?.rulesSwitch === undefined) return noSwitch;
 
   // Plan the switch to the newest version that any member supports.
   const releases = new Map(up.map((status) => [status.node, releaseOf(status)]));
   const version = Math.max(...members.map((id) => releases.get(id)?.version ?? 0));
   const plan = planSwitch({
-    versionInUse: Math.max(...informed.map(({ versions }) => versions.behaviour)),
+    versionInUse: Math.max(...caughtUp.map(({ versions }) => versions.behaviour)),
     leader: { ...leader.rulesSwitch, version },
     members: new Map(members.map((id) => [id, releases.get(id) ?? null])),
   });
@@ -64,9 +64,8 @@ export function reportSwitch(answers: readonly NodeAnswer[]): SwitchReport {
     : { pending, hints: backups, warnings: [sentence] };
 }
 
-/** A node has no `incarnation` until its start is in the log. Before that, it may still replay the log. */
-const knowsVersionInUse = ({ incarnation, isStarting }: NodeStatus): boolean =>
-  incarnation !== null && !isStarting;
+/** A node has no `incarnation` until its start is in the log. Before that, its version may be stale. */
+const hasCaughtUp = ({ incarnation, isStarting }: NodeStatus): boolean => incarnation !== null && !isStarting;
 
 /** The newest version that a node supports, and its wait for it. Release 1.2.0 has no `rulesSwitch`. */
 const releaseOf = ({ rulesSwitch, versions }: NodeStatus): { version: number; waitMs: number } =>

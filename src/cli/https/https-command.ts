@@ -91,8 +91,7 @@ async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { nam
     config: configOn(host, config.file),
   }));
 
-  // If any machine has this floating address in its file, perhaps from an interrupted run, then the address
-  // is the cluster's own. The check must not report it as in use.
+  // A floating address that is in any machine's file is the cluster's own, and must not count as in use.
   const site = siteOf(plan);
   const ownSite = machines.map((it) => it.config.site).find((it) => it?.address === site?.address);
   await checkMachines(members, plan, ownSite);

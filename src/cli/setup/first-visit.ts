@@ -21,9 +21,8 @@ export function firstPageUrl([first]: readonly NodeConfig[]): string {
 }
 
 /**
- * The code in the link with which the administrator signs up. It is derived from the secret, so that a
- * resumed command prints the same link. It has 128 bits, because anybody who reads the configuration has its
- * hash.
+ * The code in the administrator's sign-up link. It is derived from the secret, so that a resumed command
+ * prints the same link. It has 128 bits, because anybody who reads the configuration has its hash.
  */
 export const firstInvitationCode = (secret: string): string =>
   derive(secret, 'first invitation').subarray(0, 16).toString('hex');

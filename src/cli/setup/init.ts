@@ -53,7 +53,7 @@ interface ConfigOptions extends Pick<InitOptions, 'data' | 'cert' | 'key'> {
 }
 
 const CONFIG_FILE = 'cluster.config.json';
-/** An option without effect, which is also accepted and ignored at the prompt for the hosts. */
+/** Release 1.2 asked for this at the prompt for the hosts. It is now the default, and is ignored. */
 const INVITE_ONLY = '--invite-only';
 const SUBFOLDER = 'cluster';
 const NIGHTLY_STEP = 'Turn on nightly backups on each machine:';
@@ -95,7 +95,7 @@ export async function initCommand(hostArguments: readonly string[], options: Ini
   const advice = [...nodeCountAdvice(nodes.length), ...(await loopbackAdvice(nodes, configFile))];
   if (start) return resumable(() => startCluster(config, files, plan, advice));
 
-  printNextSteps({ nodes, folder, configFile, secretFile, invitationCode, advice }, options);
+  printNextSteps(config, options, invitationCode, advice);
   return EXIT.ok;
 }
 
@@ -155,28 +155,20 @@ function writeFiles(configFile: string, text: string, secretFile: string, secret
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
 
-  // An earlier cluster may have left a marker that it has grown beyond one node. The new node would then wait
-  // for those nodes, which don't have its secret.
+  // An earlier cluster's marker that it has grown would make a single new node wait for that cluster's nodes.
   rmSync(grownMarkerOf(configFile), { force: true });
-}
-
-/** What `init` has written. */
-interface CreatedFiles {
-  readonly nodes: readonly NodeConfig[];
-  readonly folder: string;
-  readonly configFile: string;
-  readonly secretFile: string;
-  /** The code of the first invitation. */
-  readonly invitationCode: string;
-  /** Warnings about the chosen machines, as lines. */
-  readonly advice: readonly string[];
 }
 
 /** Prints the commands with which the operator copies the files and starts the nodes. */
 function printNextSteps(
-  { nodes, folder, configFile, secretFile, invitationCode, advice }: CreatedFiles,
+  { file: configFile, nodes }: ClusterConfig,
   { cert, key }: InitOptions,
+  invitationCode: string,
+  advice: readonly string[],
 ): void {
+  const folder = dirname(configFile);
+  const secretFile = join(folder, SECRET_FILE_NAME);
+
   // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
   const unit = systemdTemplate();
   // A new shell on another machine opens in another folder.
@@ -310,11 +302,7 @@ const IRC_PORT = 6667;
 /** Matches `127.x.y.z` and `[::1]`. */
 const LOOPBACK_HOST = /^127(\.\d+){3}$|^\[::1\]$/;
 
-/**
- * Returns the configuration of a new cluster with one node on each of these machines.
- * @param invitationCode the code of the first invitation.
- * @throws {CliError} if a host is invalid or listed twice.
- */
+/** A new cluster's configuration, with one node on each host. @throws {CliError} for invalid options. */
 export function configFor(
   hosts: readonly string[],
   { cert, key, site, data = './data' }: ConfigOptions,

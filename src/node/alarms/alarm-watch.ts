@@ -12,10 +12,7 @@ import type { Email, Outcome } from '../../transport/mail/mail.ts';
 import type { ExternalCommand } from '../../transport/pipe/submissions.ts';
 import { findingsOf, type HealthReport } from './findings.ts';
 
-/**
- * The pause of a job that can make no progress. While a fault is being timed, `#check` does not pause. The
- * timing uses cluster time, which loses what follows a term's last entry, so rare entries would delay alarms.
- */
+/** The pause of a job that can make no progress. */
 const QUIET_PAUSE_MS = 10_000;
 const EMAIL_RETRY_MS = MINUTE_MS;
 const DUE_NOW = -Infinity;
@@ -35,10 +32,7 @@ export interface AlarmWatchParts {
 
 export class AlarmWatch {
   readonly #parts: AlarmWatchParts;
-  /**
-   * Each job resolves with the pause before its next run. They run independently, so that neither a silent
-   * node nor a slow mail server delays the others.
-   */
+  /** Each resolves with its next pause. They run apart, so a silent node or mail server delays only one. */
   readonly #jobs = [() => this.#check(), () => this.#sendMessages(), () => this.#sendEmails()].map((run) => ({
     run,
     dueMs: DUE_NOW,
@@ -73,8 +67,9 @@ export class AlarmWatch {
 
     const reports = new Map(await Promise.all(members().map(async (it) => [it, await ask(it)] as const)));
     const news = findingsOf(reports, alarms().all).filter((it) => alarms().isNews(it));
-
     await Promise.all(news.map((finding) => submit({ kind: 'alarm', ...finding })));
+
+    // Don't pause while a fault is being timed. A failover loses the cluster time since the last entry.
     return news.length === 0 ? QUIET_PAUSE_MS : 0;
   }
 

@@ -26,8 +26,6 @@ const MAX_RETRY_MS = DAY_MS;
 const SAVE_EVERY_MS = 10 * MINUTE_MS;
 const ASK_EVERY_MS = MINUTE_MS;
 
-const NO_OTHERS: ReadonlyMap<string, MemberReport> = new Map();
-
 const NOT_BEGUN: Countdowns = {
   waitMs: WAIT_MS,
   retryMs: 0,
@@ -116,8 +114,8 @@ export class RulesSwitch {
     try {
       if (this.#counts.keepMs === 0 && backup.isStored) await backup.remove();
 
-      // The other members are asked only once this node itself is ready.
-      if (!isLeader || nowMs < this.#askAtMs || !this.#isDueWith(NO_OTHERS)) return;
+      // The other members are asked only once the switch is due by this node's own counts.
+      if (!isLeader || nowMs < this.#askAtMs || !this.#isDueWith(new Map())) return;
       this.#askAtMs = nowMs + ASK_EVERY_MS;
       if (await this.#isDue()) await this.#attempt();
     } finally {
@@ -135,7 +133,8 @@ export class RulesSwitch {
     if (isAllOver) return note.remove();
 
     // A replica that is catching up may not know yet that its cluster has switched, so it begins no note.
-    if (hasCaughtUp || this.#counts !== NOT_BEGUN) note.write(this.#counts);
+    const hasNote = this.#counts !== NOT_BEGUN;
+    if (hasCaughtUp || hasNote) note.write(this.#counts);
   }
 
   /** Whether this node leads, and every member is ready for the switch. */

@@ -30,23 +30,19 @@ export async function readDataBelow(disk: DiskReader, version: number): Promise<
   const identity = intactIdentityOf(disk);
   if (identity === null) return null;
 
-  const snapshotReaches = async (name: string): Promise<boolean> =>
-    ((await versionOfSnapshot(disk, name)) ?? 0) >= version;
-  const logReaches = (entries: readonly Entry[]): boolean =>
-    entries.some(({ kind, payload }) => kind === 'version' && decodeVersions(payload).behaviour >= version);
-
   // Every start comes here, so first try a cheap check that settles the usual cases. A snapshot has its
   // version in its first bytes. A cluster that was created with this version has it in its first log segment.
   const newestSnapshot = disk.list().findLast(isSnapshotFileName);
   const beginningReaches =
     newestSnapshot === undefined
-      ? logReaches(readLog(withFirstSegmentOnly(disk), identity, 'of-short-log').entries)
-      : await snapshotReaches(newestSnapshot);
+      ? logReaches(readLog(withFirstSegmentOnly(disk), identity, 'of-short-log').entries, version)
+      : await snapshotReaches(disk, newestSnapshot, version);
   if (beginningReaches) return null;
 
   // If the newest snapshot is damaged, `readLog` falls back to an earlier one, so check that too.
   const { snapshot, entries } = readLog(disk, identity, 'of-short-log');
-  if (logReaches(entries) || (snapshot !== null && (await snapshotReaches(snapshot.name)))) return null;
+  if (logReaches(entries, version)) return null;
+  if (snapshot !== null && (await snapshotReaches(disk, snapshot.name, version))) return null;
 
   const lastChange = entries.findLast(({ kind }) => kind === 'commands') ?? snapshot?.stored.meta;
   if (lastChange === undefined) return null;
@@ -62,13 +58,16 @@ function intactIdentityOf(disk: DiskReader): Identity | null {
   }
 }
 
-/** Resolves with the version of a snapshot's rules, or with null if its beginning is damaged. */
-async function versionOfSnapshot(disk: DiskReader, name: string): Promise<number | null> {
+const logReaches = (entries: readonly Entry[], version: number): boolean =>
+  entries.some(({ kind, payload }) => kind === 'version' && decodeVersions(payload).behaviour >= version);
+
+/** Whether a snapshot's rules have at least this version. False if its beginning is damaged. */
+async function snapshotReaches(disk: DiskReader, name: string, version: number): Promise<boolean> {
   const reader = new PieceReader(disk, name, statSync(disk.pathOf(name)).size, () => undefined);
   const first = await new Promise<Uint8Array | undefined>((resolve) => {
     reader.next((_error, pieces) => resolve(pieces?.[0]));
   });
-  return first === undefined ? null : new SnapshotHeadReader().add(first).versions.behaviour;
+  return first !== undefined && new SnapshotHeadReader().add(first).versions.behaviour >= version;
 }
 
 /** A view of the disk that lists only the log's first file. */

@@ -36,7 +36,6 @@ const MAX_NOTICES = 50;
 
 const NOTED = { kind: 'noted' } as const;
 
-/** The result counts the administrators who get a notice, if the alarm stays raised or ends. */
 export const alarm = defineInternalCommand('alarm', {
   code: 119,
   fields: findingFields,
@@ -69,7 +68,7 @@ const isDue = ({ verdict, fault, faultyMs }: Alarm): boolean =>
 const isOver = ({ verdict, isRaised, wellMs }: Alarm): boolean =>
   verdict === 'removed' || wellMs >= (isRaised ? OVER_AFTER_MS : FORGIVEN_AFTER_MS);
 
-/** The alarm with this verdict, and with the time since the last one added. */
+/** Records the verdict, and adds the time since the last one to how long the node was faulty, or well. */
 function updatedAlarm(state: ChatState, { fault, node, verdict }: Finding): Alarm {
   const seenMs = Math.floor(state.atMs);
   const before = state.alarms.get(alarmKey({ fault, node }));
@@ -78,17 +77,18 @@ function updatedAlarm(state: ChatState, { fault, node, verdict }: Finding): Alar
 
   // Cluster time can go back when a backup is restored.
   const passedMs = Math.max(0, Math.min(seenMs - before.seenMs, MAX_GAP_MS));
-  const wasCounting = before.verdict === 'faulty' && !before.isRaised;
+  const wasFaultTimed = before.verdict === 'faulty' && !before.isRaised;
   const staysWell = before.verdict === 'well' && verdict === 'well';
   return {
     ...before,
     verdict,
     seenMs,
-    faultyMs: before.faultyMs + (wasCounting ? passedMs : 0),
+    faultyMs: before.faultyMs + (wasFaultTimed ? passedMs : 0),
     wellMs: staysWell ? before.wellMs + passedMs : 0,
   };
 }
 
+/** The result counts the recipients. */
 function withNotices(
   state: ChatState,
   change: Change,
