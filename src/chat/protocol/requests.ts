@@ -73,16 +73,7 @@ export type Request =
    * A malformed request. `why` is the error for the user. `asked` is `hello` for a failed handshake, whose
    * reply has another format.
    */
-  | {
-      readonly kind: 'invalid';
-      readonly why: string;
-      readonly asked: 'hello' | 'other';
-      /**
-       * Set if `why` describes syntax that needs a newer version of the rules. It has the error for older
-       * versions.
-       */
-      readonly newer?: Fault['newer'];
-    };
+  | { readonly kind: 'invalid'; readonly why: string; readonly asked: 'hello' | 'other' };
 
 /** A parsed request line. */
 export interface ParsedLine {
@@ -274,10 +265,7 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
 
   const request = PARSERS.get(lower)?.(rest) ?? null;
   if (request === null) return rest === null && IRC_GREETING.test(word) ? { kind: 'irc' } : noCommand(word);
-  if (isFault(request)) {
-    const { fault: why, newer } = request;
-    return { ...invalid(why, word === 'hello' ? 'hello' : 'other'), ...(newer && { newer }) };
-  }
+  if (isFault(request)) return invalid(request.fault, word === 'hello' ? 'hello' : 'other');
   return request.kind === 'list' && (request.pattern?.length ?? 0) > maxPatternLength
     ? invalid(`the pattern is longer than ${maxPatternLength} characters`)
     : request;

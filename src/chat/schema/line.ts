@@ -12,27 +12,12 @@ import { quoteInput } from '../text/visible-text.ts';
 /** A parse error in a request line of the pipe protocol. `fault` is the message for the user who typed it. */
 export interface Fault {
   readonly fault: string;
-  /**
-   * Set if the message mentions a feature of a later version of the rules. A cluster that has not reached
-   * that version replies with the older message.
-   */
-  readonly newer?: NewerFeature;
-}
-
-/**
- * `sinceVersion` is the version of the rules that introduces the feature. `ifUnsupported` is the error text
- * for earlier versions.
- */
-interface NewerFeature {
-  readonly sinceVersion: number;
-  readonly ifUnsupported: string;
 }
 
 /** Parses the text after the first `|` of a line. `rest` is null if there is no `|`. */
 export type LineReader<Typed> = (rest: string | null) => Typed | Fault;
 
-export const fault = (reason: string, newer?: NewerFeature): Fault =>
-  newer === undefined ? { fault: reason } : { fault: reason, newer };
+export const fault = (reason: string): Fault => ({ fault: reason });
 
 export const isFault = (it: object): it is Fault => 'fault' in it;
 
