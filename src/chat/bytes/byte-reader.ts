@@ -169,10 +169,6 @@ export class ByteReader {
     this.#consume(this.whole());
   }
 
-  optionalText(): string | null {
-    return this.flag() ? this.text() : null;
-  }
-
   /** Reads what `ByteWriter.digest` wrote: 32 hex digits packed into 16 bytes, or any other text. */
   digest(): string {
     if (!this.flag()) return this.text();

@@ -102,12 +102,6 @@ export class ByteWriter {
     this.#end += written;
   }
 
-  /** Writes a presence byte, followed by the text unless it is null. */
-  optionalText(value: string | null): void {
-    this.byte(value === null ? 0 : 1);
-    if (value !== null) this.text(value);
-  }
-
   /**
    * Writes 32 lower-case hex digits in 17 bytes. Any other text is written as a marker byte and the plain
    * text.

@@ -227,11 +227,6 @@ export class FactDigest implements Fact {
     return this;
   }
 
-  /** Mixes in a text or null. Null hashes differently from the empty text. */
-  optionalText(value: string | null): this {
-    return value === null ? this.whole(0) : this.whole(1).text(value);
-  }
-
   get bytes(): number {
     return this.#bytes;
   }

@@ -79,8 +79,8 @@ const CASES: readonly Case<unknown>[] = [
   testCase('digest of another text', digest, 'k', '00016b', (hasher) => hasher.text('k')),
   testCase('word', delivery, 'collect', '01', (hasher) => hasher.text('collect')),
   testCase('constant', constant('room'), 'room', '', () => {}),
-  testCase('optional', optional(text), 'x', '010178', (hasher) => hasher.optionalText('x')),
-  testCase('optional without a value', optional(text), null, '00', (hasher) => hasher.optionalText(null)),
+  testCase('optional', optional(text), 'x', '010178', (hasher) => hasher.whole(1).text('x')),
+  testCase('optional without a value', optional(text), null, '00', (hasher) => hasher.whole(0)),
   testCase('list', list(whole), [7, 300], '0207ac02', (hasher) => hasher.whole(2).whole(7).whole(300)),
   testCase('group', loginCode, { key: 'k', untilMs: 9 }, '00016b09', (hasher) => hasher.text('k').whole(9)),
   testCase(
