@@ -10,6 +10,7 @@ import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
 import { countWithNoun } from '../base/count-with-noun.ts';
 import { conclaveCommand, shellCommand, shellWord, type CommandOptions } from '../base/shell-command.ts';
+import { unlessFailed } from '../base/unless-failed.ts';
 import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
@@ -249,11 +250,7 @@ export function rewriteCommands(text: string): string {
 
 /** Returns the current folder, or the root if it has been deleted. */
 function currentFolder(): string {
-  try {
-    return process.cwd();
-  } catch {
-    return sep;
-  }
+  return unlessFailed(() => process.cwd()) ?? sep;
 }
 
 /** Prints lines to standard output. Commands in them are rewritten to work in the current folder. */

@@ -9,6 +9,7 @@ import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { performance } from 'node:perf_hooks';
 import { readFileSync, readlinkSync } from 'node:fs';
+import { unlessFailed } from '../base/unless-failed.ts';
 
 /** How long to wait for a server's log to be flushed, and again for pending system calls. */
 const TIMEOUT_MS = 1_000;
@@ -190,12 +191,8 @@ export function isNpmCommandLine([
 }
 
 function commandLineOf(pid: number): readonly string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-  } catch {
-    // On systems without /proc, the shell execs the program, so SIGTERM reaches it.
-    return [];
-  }
+  // On systems without /proc, the shell execs the program, so SIGTERM reaches it.
+  return unlessFailed(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [];
 }
 
 /**

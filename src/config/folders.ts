@@ -4,6 +4,7 @@ import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { homedir } from 'node:os';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { IDENTITY_FILE } from '../disk/disk.ts';
 
 /**
@@ -99,21 +100,14 @@ function resolveInHome(configuredPath: string, literal: string): DataFolder {
 }
 
 function homeFolder(): string | null {
-  try {
-    const home = homedir();
-    return isAbsolute(home) ? home : null;
-  } catch {
-    // The user has no account entry, which is common in containers.
-    return null;
-  }
+  // `homedir` throws if the user has no account entry, which is common in containers.
+  const home = unlessFailed(homedir);
+  return home !== null && isAbsolute(home) ? home : null;
 }
 
 function hasNodeData(folder: string): boolean {
-  try {
-    return readdirSync(folder).some((node) => existsSync(join(folder, node, IDENTITY_FILE)));
-  } catch {
-    return false;
-  }
+  const nodes = unlessFailed(() => readdirSync(folder)) ?? [];
+  return nodes.some((node) => existsSync(join(folder, node, IDENTITY_FILE)));
 }
 
 /** The version of this program, such as `1.2.0`. */

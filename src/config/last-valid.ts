@@ -10,6 +10,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, wri
 import { dirname, join, resolve } from 'node:path';
 import { parse, stripComments } from 'jsonc-parser';
 import { z } from 'zod';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { IDENTITY_FILE, NOTES_FOLDER } from '../disk/disk.ts';
 import { adoptPath, replaceFile } from '../disk/durable-files.ts';
 import { nodeId } from '../base/ordered-log.ts';
@@ -263,17 +264,9 @@ function pickFuzzy(from: unknown, keys: readonly string[]): Readonly<Record<stri
  * Returns a file's text, or an empty string unless it is a readable regular file. Reading a pipe could block.
  */
 function readOrEmpty(file: string): string {
-  try {
-    return statSync(file).isFile() ? readText(file) : '';
-  } catch {
-    return '';
-  }
+  return unlessFailed(() => (statSync(file).isFile() ? readText(file) : '')) ?? '';
 }
 
 function listFolder(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder).slice(0, MAX_WORDS);
-  } catch {
-    return [];
-  }
+  return unlessFailed(() => readdirSync(folder).slice(0, MAX_WORDS)) ?? [];
 }

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { NOTES_FOLDER } from '../disk/disk.ts';
 
 const SavedSettings = z.record(z.string(), z.unknown());
@@ -12,9 +13,7 @@ export const savedSharedFile = (nodeFolder: string): string =>
 
 /** Returns the values by name, without checking them; null if there is no readable copy. */
 export function readSavedShared(nodeFolder: string): Readonly<Record<string, unknown>> | null {
-  try {
-    return SavedSettings.parse(JSON.parse(readFileSync(savedSharedFile(nodeFolder), 'utf8')));
-  } catch {
-    return null;
-  }
+  return unlessFailed(() =>
+    SavedSettings.parse(JSON.parse(readFileSync(savedSharedFile(nodeFolder), 'utf8'))),
+  );
 }

@@ -22,6 +22,7 @@ import {
 import { join, resolve } from 'node:path';
 import { hostname } from 'node:os';
 import { spawnSync } from 'node:child_process';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { adoptFile, makeFolder } from './durable-files.ts';
 import { DiskError, diskErrorCode, isNotFound } from './disk.ts';
 
@@ -314,11 +315,7 @@ function describeHolder(holder: Holder): string {
 }
 
 function pidNamespace(): string | null {
-  try {
-    return readlinkSync('/proc/self/ns/pid');
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => readlinkSync('/proc/self/ns/pid'));
 }
 
 const stringIfMatches = (value: unknown, pattern: RegExp): string | null =>
@@ -360,11 +357,7 @@ function procStatFields(pid: number): readonly string[] | null {
 }
 
 function readText(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => readFileSync(path, 'utf8').trim());
 }
 
 /** Locking can be slow on a network file system. */

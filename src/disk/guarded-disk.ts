@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { MIB } from '../base/units.ts';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { makeFolder, syncFolder, writeWhole } from './durable-files.ts';
 import type { FolderLock } from './folder-lock.ts';
 import {
@@ -286,11 +287,7 @@ export class GuardedDisk implements Disk {
  * file that this node holds open. An older copy of the same folder does not count.
  */
 function isOtherFolder(path: string, heldIdentity: string): boolean {
-  try {
-    return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(heldIdentity);
-  } catch {
-    return false;
-  }
+  return unlessFailed(() => folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(heldIdentity)) ?? false;
 }
 
 const folderIdIn = (text: string): unknown =>

@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { TEMP_SUFFIX, adoptFile, makeFolder, replaceFile, syncFolder, writeWhole } from './durable-files.ts';
 import { diskSpace } from './disk-space.ts';
 import { allocateUncounted } from '../base/memory.ts';
@@ -41,11 +42,7 @@ export class NodeDisk implements Disk {
   }
 
   get freeBytes(): number {
-    try {
-      return diskSpace(this.#folder).freeBytes;
-    } catch {
-      return Infinity;
-    }
+    return unlessFailed(() => diskSpace(this.#folder).freeBytes) ?? Infinity;
   }
 
   pathOf(name: string): string {

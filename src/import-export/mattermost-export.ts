@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
@@ -182,11 +183,7 @@ function recordFault(kind: string, fields: Fields): string | null {
 }
 
 function parseRecord(line: string): Fields | null {
-  try {
-    return fieldsOf(JSON.parse(line));
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => fieldsOf(JSON.parse(line)));
 }
 
 /** The room ID of a channel, `team/channel`. */

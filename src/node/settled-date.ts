@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { durationText } from '../base/duration-text.ts';
 import { MINUTE_MS } from '../base/units.ts';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { SETTLING_MS } from '../chat/lasting-offset.ts';
 import { NOTES_FOLDER } from '../disk/disk.ts';
 import { replaceFile } from '../disk/durable-files.ts';
@@ -160,11 +161,7 @@ export function dateNoteIn(dataFolder: string): DateNote {
   const path = join(dataFolder, NOTES_FOLDER, 'settled-date.json');
   return {
     read() {
-      try {
-        return NoteFile.parse(JSON.parse(readFileSync(path, 'utf8'))).offsetMs;
-      } catch {
-        return null;
-      }
+      return unlessFailed(() => NoteFile.parse(JSON.parse(readFileSync(path, 'utf8'))).offsetMs);
     },
     write(offsetMs) {
       try {

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import { decodeText } from '../base/text-encoding.ts';
 import { HOUR_MS } from '../base/units.ts';
+import { unlessFailed } from '../base/unless-failed.ts';
 import type { CertificateFiles } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { WatchedFiles } from '../disk/durable-files.ts';
@@ -264,11 +265,7 @@ function certificatesIn(pem: string): readonly X509Certificate[] {
 }
 
 function readTextOrEmpty(file: string): string {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    return '';
-  }
+  return unlessFailed(() => readFileSync(file, 'latin1')) ?? '';
 }
 
 /** Returns the issuer's common name (`R11` for `CN=R11`), or its full name if it has none. */

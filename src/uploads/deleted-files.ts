@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { QueueMeter } from '../base/meters.ts';
+import { unlessFailed } from '../base/unless-failed.ts';
 import { isInFuture, type FileClock } from './file-clock.ts';
 import { syncFolder, writeAtomically, type FileFolder } from './file-folder.ts';
 import { KEEP_UNREFERENCED_MS } from './file-keeper.ts';
@@ -140,9 +141,5 @@ export class DeletedFiles {
  * theirs.
  */
 function readLines(path: string): readonly string[] {
-  try {
-    return readFileSync(path, 'latin1').split('\n');
-  } catch {
-    return [];
-  }
+  return unlessFailed(() => readFileSync(path, 'latin1').split('\n')) ?? [];
 }

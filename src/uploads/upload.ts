@@ -5,6 +5,7 @@
 
 import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
+import { unlessFailed } from '../base/unless-failed.ts';
 
 /** A file's type and dimensions, detected from its first bytes and not from its name. */
 export interface FileInfo {
@@ -69,12 +70,8 @@ export function readUpload(json: string): Upload | null {
 }
 
 function parseObject(json: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(json);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
-  } catch {
-    return {};
-  }
+  const value = unlessFailed((): unknown => JSON.parse(json));
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }
 
 /**

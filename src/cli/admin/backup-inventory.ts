@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import {
   backupFilesFolder,
   backupOfFilesFolder,
@@ -111,11 +112,7 @@ export async function readInventory(folder: string, verified?: VerifiedBackup): 
 
 /** Reads only the part about uploaded files. A folder that cannot be listed has no known holders. */
 export function readFileCopies(folder: string): FileCopies {
-  try {
-    return copiesAmong(folder, readdirSync(folder).toSorted());
-  } catch {
-    return copiesAmong(folder, []);
-  }
+  return unlessFailed(() => copiesAmong(folder, readdirSync(folder).toSorted())) ?? copiesAmong(folder, []);
 }
 
 function copiesAmong(folder: string, entries: readonly string[]): FileCopies {
@@ -150,10 +147,6 @@ async function loadSnapshot(path: string): Promise<IntactSnapshot | FaultySnapsh
 }
 
 function isOtherThanFile(path: string): boolean {
-  try {
-    return !statSync(path).isFile();
-  } catch {
-    // Reading it reports the cause.
-    return false;
-  }
+  // If this fails, reading the file reports the cause.
+  return unlessFailed(() => !statSync(path).isFile()) ?? false;
 }

@@ -4,6 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { conclaveCommand, type CommandOptions } from '../../base/shell-command.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import {
   backupFilesFolder,
@@ -146,10 +147,6 @@ export function refuseFolder(path: string): void {
 }
 
 function isFolder(path: string): boolean {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    // Reading it as a backup reports the cause.
-    return false;
-  }
+  // If this fails, reading the path as a backup reports the cause.
+  return unlessFailed(() => statSync(path).isDirectory()) ?? false;
 }

@@ -12,6 +12,7 @@ import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { decodeText } from '../../base/text-encoding.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { loadLeniently } from '../../config/last-valid.ts';
 import { configFilePath } from '../../config/load-config.ts';
 import { CliError, printError } from '../output.ts';
@@ -165,10 +166,6 @@ function warnAboutPermissions(file: string): void {
 }
 
 function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // The user has no passwd entry, which is common in containers.
-    return String(process.getuid?.() ?? 'user');
-  }
+  // `userInfo` throws if the user has no passwd entry, which is common in containers.
+  return unlessFailed(() => userInfo().username) ?? String(process.getuid?.() ?? 'user');
 }

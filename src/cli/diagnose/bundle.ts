@@ -10,6 +10,7 @@ import { release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { shellWord } from '../../base/shell-command.ts';
 import { MIB } from '../../base/units.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { formatAddress } from '../../config/address.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
@@ -155,13 +156,7 @@ function readJournal(unit: string): readonly string[] {
 }
 
 /** Returns an empty list if `read` throws. */
-function orEmpty<T>(read: () => readonly T[]): readonly T[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
-}
+const orEmpty = <T>(read: () => readonly T[]): readonly T[] => unlessFailed(read) ?? [];
 
 /**
  * Formats a log line with its date in UTC. An error contributes only its stack, because its message may quote

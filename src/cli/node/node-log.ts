@@ -7,6 +7,7 @@ import type { Writable } from 'node:stream';
 import type { Logger } from 'pino';
 import pino from 'pino';
 import { MIB } from '../../base/units.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { RecentLog } from '../../node/monitoring/recent-log.ts';
@@ -89,11 +90,7 @@ export const isLogin = (line: string): boolean => parseRecord(line)?.['event'] =
 
 function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
   if (!line.startsWith('{')) return null;
-  try {
-    return JSON.parse(line) as Record<string, unknown>;
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => JSON.parse(line) as Record<string, unknown>);
 }
 
 /** Returns the name and colour of one of pino's numeric levels. */

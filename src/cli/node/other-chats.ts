@@ -6,6 +6,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -91,9 +92,5 @@ function chatIn(path: string): ChatFolder | null {
 
 /** Empty if the folder is missing, or cannot be read. */
 function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder).toSorted();
-  } catch {
-    return [];
-  }
+  return unlessFailed(() => readdirSync(folder).toSorted()) ?? [];
 }

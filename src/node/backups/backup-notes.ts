@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { NOTES_FOLDER } from '../../disk/disk.ts';
 import { TEMP_SUFFIX, adoptPath } from '../../disk/durable-files.ts';
 
@@ -77,9 +78,5 @@ export class BackupNotes {
 
 /** Null if the file is missing or corrupt, which starts a new record. */
 function readNotes(file: string): z.output<typeof Notes> | null {
-  try {
-    return Notes.parse(JSON.parse(readFileSync(file, 'utf8')));
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => Notes.parse(JSON.parse(readFileSync(file, 'utf8'))));
 }

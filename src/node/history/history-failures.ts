@@ -1,6 +1,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../base/units.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { NOTES_FOLDER } from '../../disk/disk.ts';
 import { adoptPath } from '../../disk/durable-files.ts';
 
@@ -44,10 +45,6 @@ export class HistoryFailures {
   }
 
   #read(): readonly string[] {
-    try {
-      return readFileSync(this.#path, 'utf8').split('\n');
-    } catch {
-      return [];
-    }
+    return unlessFailed(() => readFileSync(this.#path, 'utf8').split('\n')) ?? [];
   }
 }

@@ -12,6 +12,7 @@ import { readFileSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DAY_MS } from '../../base/units.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import type { DiskStatus } from '../../status/node-status.ts';
 
@@ -103,11 +104,8 @@ export function openFilesLimit(): number | null {
 }
 
 function limitFromProc(): string | null {
-  try {
-    return /^Max open files\s+(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? null;
-  } catch {
-    return null;
-  }
+  const limits = unlessFailed(() => readFileSync('/proc/self/limits', 'utf8')) ?? '';
+  return /^Max open files\s+(\S+)/m.exec(limits)?.[1] ?? null;
 }
 
 /** Asks a shell for the limit, on systems without `/proc`. The shell inherits this process's limit. */
@@ -124,11 +122,7 @@ function limitFromShell(): string | null {
 
 /** The systemd unit of this process; null if there is none. */
 export function ownUnit(): string | null {
-  try {
-    return unitIn(readFileSync('/proc/self/cgroup', 'utf8'));
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => unitIn(readFileSync('/proc/self/cgroup', 'utf8')));
 }
 
 /**

@@ -6,6 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { getCACertificates } from 'node:tls';
 import acme from 'acme-client';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { OutgoingHttps } from '../outgoing/outgoing-https.ts';
 import { readLimited } from '../outgoing/read-limited.ts';
 import { OrderError, Problem } from './order-failure.ts';
@@ -64,7 +65,7 @@ async function send(session: Session, url: URL, body: string | undefined) {
   // The library repeats a request whose nonce was refused, a few times.
   const { status, headers } = response;
   const data = content.toString();
-  const { type, detail } = Problem.parse(parseJsonOrNull(data));
+  const { type, detail } = Problem.parse(unlessFailed((): unknown => JSON.parse(data)));
   if (status < 300 || type === 'badNonce') return { status, headers: { ...headers }, data };
 
   throw new OrderError(`${url.host} answered with status ${status}${detail && ` (${detail})`}`, {
@@ -78,12 +79,4 @@ async function send(session: Session, url: URL, body: string | undefined) {
 function parseRetryAfter(header: string, nowMs: number): number {
   const waitMs = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - nowMs;
   return waitMs > 0 ? waitMs : 0;
-}
-
-function parseJsonOrNull(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -21,6 +21,7 @@ import { TLSSocket } from 'node:tls';
 import { z } from 'zod';
 import type { ConnectionMeter } from '../../base/meters.ts';
 import { MIB } from '../../base/units.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import {
   FileFolderError,
@@ -259,11 +260,7 @@ async function readText(request: IncomingMessage, maxBytes = MAX_TEXT_BYTES): Pr
 
 /** Parses a file's metadata from a header or trailer. */
 function parseUploadHeader(header: string | readonly string[] | undefined) {
-  try {
-    return readUpload(decodeURIComponent(String(header ?? '')));
-  } catch {
-    return null;
-  }
+  return unlessFailed(() => readUpload(decodeURIComponent(String(header ?? ''))));
 }
 
 function respond(response: ServerResponse, status: number): void {

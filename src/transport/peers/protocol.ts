@@ -9,6 +9,7 @@
  */
 
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import type { Greeting, VersionRange } from '../../raft/driver/peers.ts';
 
 /** Bytes of the length in front of every frame: a u32, little-endian. */
@@ -197,7 +198,7 @@ export const isPeerName = (name: unknown): name is string => typeof name === 'st
 
 /** Decodes an opening frame. Returns null if it is invalid, which means that the sender is not a node. */
 export function decodeOpening(frame: Uint8Array): Opening | null {
-  const fields = fieldsOf(parseJson(frame));
+  const fields = fieldsOf(unlessFailed((): unknown => JSON.parse(decoder.decode(frame))));
   switch (fields['conclave']) {
     case 'greeting': {
       const greeting = parseGreeting(fields);
@@ -282,14 +283,6 @@ const isHex32 = (value: unknown): value is string => typeof value === 'string' &
 
 const isVersion = (value: unknown): value is number =>
   Number.isInteger(value) && (value as number) >= 1 && (value as number) <= HIGHEST_VERSION;
-
-function parseJson(frame: Uint8Array): unknown {
-  try {
-    return JSON.parse(decoder.decode(frame)) as unknown;
-  } catch {
-    return undefined;
-  }
-}
 
 /** Replaces control characters, including newlines, because text from an unknown sender goes into the log. */
 function printable(text: string): string {
