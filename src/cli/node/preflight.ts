@@ -259,21 +259,9 @@ export function checkDataFolder(config: ClusterConfig, folder: string): void {
 
 function nearestExisting(path: string): string {
   let candidate = path;
-  while (!pathExists(candidate) && dirname(candidate) !== candidate) candidate = dirname(candidate);
+  // An inaccessible path counts as missing, and the check of its parent then reports the reason.
+  while (!existsSync(candidate) && dirname(candidate) !== candidate) candidate = dirname(candidate);
   return candidate;
-}
-
-/**
- * Whether the path exists. Returns false if it is inaccessible, and the check of its parent then reports the
- * reason.
- */
-function pathExists(path: string): boolean {
-  try {
-    statSync(path);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** A running node and its process. */
