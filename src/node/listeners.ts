@@ -4,7 +4,7 @@
  * here, and the decrypted stream is passed to the server for that protocol.
  */
 
-import { createServer, isIP, type AddressInfo, type Server, type Socket } from 'node:net';
+import { createServer, isIP, type Server, type Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { channel } from 'node:diagnostics_channel';
 import { TLSSocket, type SecureContext } from 'node:tls';
@@ -18,6 +18,7 @@ import { Certificate } from '../secrets/certificate.ts';
 import type { HttpServer } from '../transport/http/http-server.ts';
 import { createRedirectServer } from '../transport/http/redirect-server.ts';
 import type { IrcServer } from '../transport/irc/irc-server.ts';
+import { listen } from '../transport/listen.ts';
 import type { PipeServer } from '../transport/pipe/pipe-server.ts';
 import type { ClusterCertificate } from './certificate/cluster-certificate.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
@@ -274,23 +275,13 @@ async function listenOnAll(
     for (const host of listenHosts) {
       const server = newServer();
       servers.push(server);
-      port = await listen(server, host, port);
+      port = await listen(server, { host, port }, address);
     }
-  } catch (cause) {
+  } catch (error) {
     await close();
-    throw new ListenError(formatAddress(address), cause);
+    throw error;
   }
   return { close };
-}
-
-function listen(server: Server, host: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject).listen({ host, port }, () => {
-      // A failed `accept` only affects that connection.
-      server.off('error', reject).on('error', () => undefined);
-      resolve((server.address() as AddressInfo).port);
-    });
-  });
 }
 
 /** The timeout for DNS lookups at startup. */

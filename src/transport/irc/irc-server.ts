@@ -5,14 +5,14 @@
  * A session does its work through the "pipe service", the server of the chat's own line protocol.
  */
 
-import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
+import { Socket, createServer, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { duplexPair, type Duplex } from 'node:stream';
 import type { QueueMeter } from '../../base/meters.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { requestLine } from '../../client/request-lines.ts';
-import { formatAddress, type Address } from '../../config/address.ts';
-import { ListenError } from '../listen-error.ts';
+import type { Address } from '../../config/address.ts';
+import { listen } from '../listen.ts';
 import type { PipeListener } from '../pipe/pipe-context.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import type { ChatListener, OpenChat } from './chat-link.ts';
@@ -116,13 +116,7 @@ export class IrcServer {
         this.accept({ stream: tcp, tcp, reach, remoteAddress: tcp.remoteAddress ?? 'unknown' }),
       );
       this.#servers.push(server);
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', (cause) => reject(new ListenError(formatAddress({ ...address, port }), cause)));
-        server.listen(port, host, resolve);
-      });
-      // A failed `accept` only affects that connection.
-      server.on('error', () => undefined);
-      ({ port } = server.address() as AddressInfo);
+      port = await listen(server, { host, port }, { ...address, port });
     }
     return { host: address.host, port };
   }

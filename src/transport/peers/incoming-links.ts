@@ -14,10 +14,10 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { ConnectionMeter } from '../../base/meters.ts';
-import { formatAddress, type Address } from '../../config/address.ts';
+import type { Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
-import { ListenError } from '../listen-error.ts';
+import { listen } from '../listen.ts';
 import type { PeerLinksOptions } from './peer-links.ts';
 import {
   FrameParser,
@@ -116,22 +116,12 @@ export class IncomingLinks {
   async listen(listenHosts: readonly string[]): Promise<Address> {
     const { listenOn } = this.#options;
     let { port } = listenOn;
-    for (const host of listenHosts) port = await this.#listenOn(host, port);
+    for (const host of listenHosts) {
+      const server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
+      this.#servers.push(server);
+      port = await listen(server, { host, port }, listenOn);
+    }
     return { host: listenOn.host, port };
-  }
-
-  /** @returns the port that was actually bound. */
-  #listenOn(host: string, port: number): Promise<number> {
-    const server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
-    this.#servers.push(server);
-    return new Promise((resolve, reject) => {
-      const { listenOn } = this.#options;
-      server.once('error', (cause) => reject(new ListenError(formatAddress(listenOn), cause)));
-      server.listen({ host, port }, () => {
-        const bound = server.address();
-        resolve(typeof bound === 'object' && bound !== null ? bound.port : port);
-      });
-    });
   }
 
   /** Sets the members, and closes the connections of other peers. If one reconnects, it is checked again. */

@@ -4,12 +4,11 @@
  * once the kernel has accepted them.
  */
 
-import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';
 import type { ConnectionMeter } from '../../base/meters.ts';
-import { formatAddress } from '../../config/address.ts';
 import { isLoopback } from '../../config/ip-address.ts';
-import { ListenError } from '../listen-error.ts';
+import { listen } from '../listen.ts';
 import type { PlainPorts } from '../plain-ports.ts';
 import { slotsFor } from './admission.ts';
 import { Arrivals } from './arrivals.ts';
@@ -134,15 +133,9 @@ export class PipeServer implements PipeOutput {
       }),
     );
 
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', (cause) => reject(new ListenError(formatAddress({ host, port }), cause)));
-      server.listen(port, host, resolve);
-    });
-
-    // A failed `accept` only affects that connection, and must not end the node.
-    server.on('error', () => {});
+    const actualPort = await listen(server, { host, port });
     this.#servers.push(server);
-    return (server.address() as AddressInfo).port;
+    return actualPort;
   }
 
   /** Serves a connection from any listener. All listeners share the same limits. */
