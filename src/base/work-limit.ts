@@ -41,7 +41,7 @@ export class WorkLimit {
 
     this.#running.setPinned(slot, true);
 
-    // The wrapper turns an exception from `work` into a rejection, so the slot is freed then too.
-    return new Promise<Result>((resolve) => resolve(work())).finally(() => this.#running.delete(slot));
+    // `Promise.try` turns an exception from `work` into a rejection, so the slot is freed then too.
+    return Promise.try(work).finally(() => this.#running.delete(slot));
   }
 }

@@ -27,16 +27,13 @@ export class Arrival {
   /** Once the upload is complete, this is its metadata. */
   #state: 'arriving' | 'aborted' | Upload = 'arriving';
   #waiting: (() => void)[] = [];
+  readonly #stop = Promise.withResolvers<never>();
   /** Rejects with the reason when the upload is aborted. */
-  readonly stopped: Promise<never>;
-  #rejectStopped: (reason: Error) => void = () => undefined;
+  readonly stopped: Promise<never> = this.#stop.promise;
 
   /** @param finalPath the path of the finished file. */
   constructor(finalPath: string) {
     this.#finalPath = finalPath;
-    this.stopped = new Promise((_, reject) => {
-      this.#rejectStopped = reject;
-    });
     // Avoids an unhandled rejection if no caller awaits it.
     this.stopped.catch(() => undefined);
   }
@@ -67,7 +64,7 @@ export class Arrival {
   /** Aborts the upload, unless it is complete. @param reason the error for the uploader. */
   abort(reason: Error): void {
     if (this.#state === 'arriving') this.#state = 'aborted';
-    this.#rejectStopped(reason);
+    this.#stop.reject(reason);
     this.wakeReaders();
   }
 

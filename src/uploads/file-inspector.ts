@@ -77,10 +77,7 @@ export class FileInspector {
 
 /** Sends the bytes to the worker, and returns its answer. Null if it exits or times out first. */
 async function askWorker(worker: Worker, firstBytes: Uint8Array, timeoutS: number): Promise<FileInfo | null> {
-  let settle: (info: FileInfo | null) => void = () => undefined;
-  const answer = new Promise<FileInfo | null>((resolve) => {
-    settle = resolve;
-  });
+  const { promise: answer, resolve: settle } = Promise.withResolvers<FileInfo | null>();
   const giveUp = (): void => settle(null);
 
   // Counts timer callbacks instead of elapsed time, so that a paused machine does not cause a timeout.

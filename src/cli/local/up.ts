@@ -129,7 +129,8 @@ export function launchCluster(options: LaunchOptions): LaunchedCluster {
 
 /** Runs the nodes as child processes, and reports on them in the terminal. */
 class TerminalCluster implements LaunchedCluster {
-  readonly outcome: Promise<Outcome>;
+  readonly #ended = Promise.withResolvers<Outcome>();
+  readonly outcome: Promise<Outcome> = this.#ended.promise;
   readonly #options: LaunchOptions;
   readonly #output: NodeOutput;
   readonly #cluster: LocalCluster;
@@ -139,9 +140,8 @@ class TerminalCluster implements LaunchedCluster {
   #removeNote: () => void = () => undefined;
   /** Aborts the wait for the cluster to be ready. */
   readonly #abortWait = new AbortController();
-  /** Set as soon as the shutdown begins. `#resolve` passes it to `outcome` once all nodes have ended. */
+  /** Set as soon as the shutdown begins. `outcome` resolves with it once all nodes have ended. */
   #finalOutcome: Outcome | null = null;
-  #resolve: (outcome: Outcome) => void = () => undefined;
 
   constructor(options: LaunchOptions) {
     this.#options = options;
@@ -168,10 +168,6 @@ class TerminalCluster implements LaunchedCluster {
       onNewLink: (link) =>
         this.#output.printBlock(`That link to the cluster page works only once. The next one is ${link}`),
     });
-
-    this.outcome = new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
   }
 
   begin(): void {
@@ -194,7 +190,7 @@ class TerminalCluster implements LaunchedCluster {
     this.#finalOutcome = outcome;
     this.#output.flush();
     this.#abortWait.abort();
-    void this.#stopAll(outcome).then(() => this.#resolve(outcome));
+    void this.#stopAll(outcome).then(() => this.#ended.resolve(outcome));
   }
 
   async #stopAll({ kind }: Outcome): Promise<void> {

@@ -198,10 +198,10 @@ class StreamedForm {
   constructor(receiver: FileReceiver) {
     this.#receiver = receiver;
 
-    let reject: (error: unknown) => void;
-    this.failed = new Promise((_, rejectFailed) => (reject = rejectFailed));
+    const { promise, reject } = Promise.withResolvers<never>();
+    this.failed = promise;
     this.failed.catch(() => undefined);
-    this.fail = (error) => reject(error);
+    this.fail = reject;
   }
 
   addField(name: string, value: string, isValueCut: boolean): void {
