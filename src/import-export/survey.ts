@@ -317,13 +317,7 @@ export class LineStore implements LineSink {
 
   /** The ranges of each room that has lines, by room index. */
   rangesByRoom(): ReadonlyMap<number, readonly LineRange[]> {
-    const byRoom = new Map<number, LineRange[]>();
-    for (const range of this.ranges()) {
-      const ranges = byRoom.get(range.room) ?? [];
-      ranges.push(range);
-      byRoom.set(range.room, ranges);
-    }
-    return byRoom;
+    return Map.groupBy(this.ranges(), ({ room }) => room);
   }
 
   /** The messages in all ranges of one room, in order. No text is read. */
