@@ -330,9 +330,7 @@ export class HistoryFile implements ColdStore {
     // Pages are reused only once they have been overwritten with zeros.
     if (written === 'bytes') return;
     const pages = extent.checksums.length;
-    const free = this.#freeExtents.get(pages) ?? [];
-    this.#freeExtents.set(pages, free);
-    free.push(first);
+    this.#freeExtents.getOrInsert(pages, []).push(first);
   }
 
   // ---- reading ----

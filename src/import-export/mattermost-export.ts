@@ -348,9 +348,7 @@ class DirectoryBuilder {
 
   #getOrAddTeam(value: unknown): Team {
     const name = textOf(value).toLowerCase();
-    const team = this.#teams.get(name) ?? { name, isOpen: false, members: new Set(), admins: [] };
-    this.#teams.set(name, team);
-    return team;
+    return this.#teams.getOrInsert(name, { name, isOpen: false, members: new Set(), admins: [] });
   }
 
   #addChannel(record: Fields): void {
@@ -426,8 +424,7 @@ class DirectoryBuilder {
 
     for (const channel of listOf(membership['channels']).map(fieldsOf)) {
       const room = `${team.name}/${textOf(channel['name']).toLowerCase()}`;
-      const roster = this.#rosters.get(room) ?? emptyRoster();
-      this.#rosters.set(room, roster);
+      const roster = this.#rosters.getOrInsertComputed(room, emptyRoster);
 
       if (channel['conclave'] === 'owner') roster.owners.push(id);
       else if (hasRole(channel, 'channel_admin')) {

@@ -301,9 +301,7 @@ function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): 
       continue;
     }
 
-    const users = usersByEmoji.get(emoji) ?? [];
-    users.push(textOf(reaction['user']).toLowerCase());
-    usersByEmoji.set(emoji, users);
+    usersByEmoji.getOrInsert(emoji, []).push(textOf(reaction['user']).toLowerCase());
   }
   return [...usersByEmoji].map(([emoji, by]) => ({ emoji, by }));
 }

@@ -373,9 +373,8 @@ class RecordWriter {
       for (const account of this.#chat.membersOf(room)) {
         const ownRole = this.#isGuest(account) ? 'channel_guest' : 'channel_user';
         const roles = this.#chat.isOperator(room, account) ? `${ownRole} channel_admin` : ownRole;
-        const memberships = byAccount.get(account) ?? [];
-        memberships.push({ name: this.#channelNames.get(room.index), roles, ...rankProps(room, account) });
-        byAccount.set(account, memberships);
+        const membership = { name: this.#channelNames.get(room.index), roles, ...rankProps(room, account) };
+        byAccount.getOrInsert(account, []).push(membership);
       }
     return byAccount;
   }

@@ -115,9 +115,8 @@ function foldersIn(files: ArchiveFiles, root: string): readonly Folder[] {
 
     const path = file.slice(root.length, file.lastIndexOf('/'));
     const [team = ''] = GRID_WORKSPACE.exec(path) ?? [];
-    const folder = folders.get(path) ?? { workspace: root + team, name: path.slice(team.length), days: [] };
-    folder.days.push(file);
-    folders.set(path, folder);
+    const empty = { workspace: root + team, name: path.slice(team.length), days: [] };
+    folders.getOrInsert(path, empty).days.push(file);
   }
   return [...folders.values()];
 }

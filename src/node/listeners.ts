@@ -43,9 +43,7 @@ export function listenHostsFor(
   return async ({ host, listensEverywhere }) => {
     if (listensEverywhere) return [wildcardHost()];
 
-    const hosts = cache.get(host) ?? find(host);
-    cache.set(host, hosts);
-    return hosts;
+    return cache.getOrInsertComputed(host, () => find(host));
   };
 }
 

@@ -32,8 +32,6 @@ export function peerReach(peers: Peers): (name: string) => Promise<boolean> {
     const peer = peers.others().find((id) => id === name);
     if (peer === undefined) return Promise.resolve(false);
 
-    const result = checks.get(peer) ?? check(peer);
-    checks.set(peer, result);
-    return result;
+    return checks.getOrInsertComputed(peer, () => check(peer));
   };
 }

@@ -96,8 +96,7 @@ export class FairSlots<Holder> {
   }
 
   take(owner: string, holder: Holder): void {
-    const holders = this.#byOwner.get(owner) ?? new Set();
-    this.#byOwner.set(owner, holders.add(holder));
+    this.#byOwner.getOrInsert(owner, new Set()).add(holder);
     this.#size += 1;
   }
 

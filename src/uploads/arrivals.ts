@@ -149,8 +149,7 @@ export class FileWaiters {
 
   /** Resolves when the file has arrived, or after the timeout. */
   async wait(id: string, withinMs: number): Promise<void> {
-    const callers = this.#waiting.get(id) ?? new Map<Resume, NodeJS.Timeout>();
-    this.#waiting.set(id, callers);
+    const callers = this.#waiting.getOrInsert(id, new Map());
 
     await new Promise<void>((resume) => {
       const timer = setTimeout(() => this.#wake(id, resume), withinMs);

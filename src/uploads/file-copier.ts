@@ -158,10 +158,9 @@ export class FileCopier {
   /** Replaces a corrupt file with another node's copy. It counts as missing until then. */
   repair(file: ReferencedFile): Promise<void> {
     // The folder may be listed again, and the damage noticed again, before a large file has arrived.
-    const repair =
-      this.#repairs.get(file.id) ?? this.#repair(file).finally(() => this.#repairs.delete(file.id));
-    this.#repairs.set(file.id, repair);
-    return repair;
+    return this.#repairs.getOrInsertComputed(file.id, () =>
+      this.#repair(file).finally(() => this.#repairs.delete(file.id)),
+    );
   }
 
   async #repair({ id, name }: ReferencedFile): Promise<void> {

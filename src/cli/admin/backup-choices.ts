@@ -175,9 +175,7 @@ async function findLastCopies(inventory: Inventory, names: readonly string[]): P
 
   for (const file of lacking.values()) {
     for (const name of await holdersToSpare({ holders: leaving, conditionOf }, file)) {
-      const files = spared.get(name) ?? [];
-      files.push(file);
-      spared.set(name, files);
+      spared.getOrInsert(name, []).push(file);
     }
   }
   return spared;

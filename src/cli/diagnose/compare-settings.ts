@@ -58,7 +58,7 @@ export function differentSettings(
       const isKnownToVersion = values.get(path) !== undefined || wouldReport(values, path);
       if (!isKnownToVersion) continue;
       const value = values.get(path) ?? NOT_SET;
-      sourcesByValue.set(value, [...(sourcesByValue.get(value) ?? []), source]);
+      sourcesByValue.getOrInsert(value, []).push(source);
     }
     if (sourcesByValue.size < 2) return [];
 

@@ -58,9 +58,7 @@ function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessag
       key === 'entries' ? (value as readonly unknown[]).length : value,
     );
     const key = `${from} ${to} ${serialized}`;
-    const group = groups.get(key) ?? { from, to, sent: [], arrived: [] };
-    groups.set(key, group);
-    return group;
+    return groups.getOrInsert(key, { from, to, sent: [], arrived: [] });
   };
 
   for (const { node, steps } of stretches)
@@ -122,9 +120,7 @@ function estimateOffsets(
     // Use only messages that were sent once and arrived once.
     if (send === undefined || arrival === undefined || sent.length + arrived.length > 2) continue;
     const direction = `${from} ${to}`;
-    const directionDelays = delays.get(direction) ?? [];
-    directionDelays.push(arrival.step.atMs - send.atMs);
-    delays.set(direction, directionDelays);
+    delays.getOrInsert(direction, []).push(arrival.step.atMs - send.atMs);
   }
 
   const minDelay = (from: NodeId, to: NodeId): number => {

@@ -35,8 +35,7 @@ export class IndexWait {
       if ((history?.unindexedLines ?? 0) === 0) continue;
 
       const process = `${answer.node} ${pid}`;
-      const sinceMs = this.#sinceMs.get(process) ?? nowMs;
-      this.#sinceMs.set(process, sinceMs);
+      const sinceMs = this.#sinceMs.getOrInsert(process, nowMs);
       if (nowMs - sinceMs < this.#maxMs) awaited.push(answer.node);
     }
 

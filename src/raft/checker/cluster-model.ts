@@ -35,9 +35,8 @@ export class ClusterModel {
 
   /** Records a term's leader, and checks Election Safety (at most one leader per term). */
   recordLeader(line: TraceLine, term: number, leader: string): void {
-    const known = this.#leaders.get(term) ?? leader;
+    const known = this.#leaders.getOrInsert(term, leader);
     if (known !== leader) reject(line, `Election Safety: both ${known} and ${leader} lead term ${term}`);
-    this.#leaders.set(term, leader);
   }
 
   /**
@@ -62,9 +61,8 @@ export class ClusterModel {
 
       const [previousTerm, previousEnd] = previousRun;
       const start = `after entry ${previousEnd} of term ${previousTerm}`;
-      const known = this.#termStarts.get(term) ?? start;
+      const known = this.#termStarts.getOrInsert(term, start);
       if (known !== start) reject(line, `Log Matching: term ${term} begins ${start}, and elsewhere ${known}`);
-      this.#termStarts.set(term, start);
     }
   }
 

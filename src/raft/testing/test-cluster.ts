@@ -139,9 +139,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
    * a full disk.
    */
   disk(id: string): SimDisk {
-    const disk = this.#disks.get(id) ?? new SimDisk(`/${id}`);
-    this.#disks.set(id, disk);
-    return disk;
+    return this.#disks.getOrInsertComputed(id, () => new SimDisk(`/${id}`));
   }
 
   /** Cuts the node's power, if it runs. Each sector that was not synced is kept or lost at random. */

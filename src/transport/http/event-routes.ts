@@ -142,9 +142,7 @@ class Readers {
 const readersByStream = new WeakMap<EventStream, Readers>();
 
 function readersOf(stream: EventStream): Readers {
-  const readers = readersByStream.get(stream) ?? new Readers();
-  readersByStream.set(stream, readers);
-  return readers;
+  return readersByStream.getOrInsertComputed(stream, () => new Readers());
 }
 
 /** Passes the stream's messages to a reader. Returns a function that ends that. */

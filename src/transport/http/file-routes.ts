@@ -477,13 +477,11 @@ const closeSignals = new WeakMap<Socket, AbortSignal>();
 function closeSignalOf(socket: Socket): AbortSignal {
   if (socket.destroyed) return AbortSignal.abort();
 
-  const known = closeSignals.get(socket);
-  if (known !== undefined) return known;
-
-  const controller = new AbortController();
-  socket.once('close', () => controller.abort());
-  closeSignals.set(socket, controller.signal);
-  return controller.signal;
+  return closeSignals.getOrInsertComputed(socket, () => {
+    const controller = new AbortController();
+    socket.once('close', () => controller.abort());
+    return controller.signal;
+  });
 }
 
 /** @throws {UploadRefusal} if the chat would refuse a message with a file of this size. */

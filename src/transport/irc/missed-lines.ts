@@ -48,9 +48,7 @@ class MissedLines {
   }
 
   addMessage(conversation: string, id: MessageId): void {
-    const ids = this.byConversation.get(conversation) ?? [];
-    this.byConversation.set(conversation, ids);
-    ids.push(id);
+    this.byConversation.getOrInsert(conversation, []).push(id);
     this.#messageCount += 1;
   }
 

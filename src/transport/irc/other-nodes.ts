@@ -78,9 +78,7 @@ export class OtherNodes {
   }
 
   #queueTo(id: NodeId): NodeQueue {
-    const nodeQueue = this.#queues.get(id) ?? new NodeQueue(id, this.#parts);
-    this.#queues.set(id, nodeQueue);
-    return nodeQueue;
+    return this.#queues.getOrInsertComputed(id, () => new NodeQueue(id, this.#parts));
   }
 }
 
