@@ -140,11 +140,6 @@ export class ByteReader {
     this.#view = viewOf(bytes);
   }
 
-  /** Bytes read so far. */
-  get offset(): number {
-    return this.#offset;
-  }
-
   /** Bytes left to read. */
   get remaining(): number {
     return this.#bytes.byteLength - this.#offset;

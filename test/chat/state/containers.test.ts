@@ -53,7 +53,7 @@ describe('CowMap', () => {
 });
 
 describe('ChunkedList', () => {
-  it('keeps indexes stable, counts live entries, and never changes a frozen version', () => {
+  it('keeps indexes stable, skips cleared entries, and never changes a frozen version', () => {
     const list = new ChunkedList<number>();
     for (let i = 0; i < 3000; i++) list.append(i);
 
@@ -64,7 +64,7 @@ describe('ChunkedList', () => {
     list.clear(99_999);
     list.append(3000);
 
-    expect([list.length, list.live]).toEqual([3001, 501]);
+    expect([list.length, [...list.freeze().values()].length]).toEqual([3001, 501]);
     expect([list.at(0), list.at(2499), list.at(2500), list.at(3000), list.at(3001)]).toEqual([
       undefined,
       undefined,

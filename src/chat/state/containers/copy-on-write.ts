@@ -221,16 +221,10 @@ export class ChunkedList<T> {
   readonly #chunks = new CowMap<number, Chunk<T>>();
   #version = 0;
   #length = 0;
-  #live = 0;
 
   /** How many items were ever appended. */
   get length(): number {
     return this.#length;
-  }
-
-  /** How many items have not been cleared. */
-  get live(): number {
-    return this.#live;
   }
 
   /** The memory of its chunks. It is equal for any two lists with the same items at the same positions. */
@@ -251,7 +245,6 @@ export class ChunkedList<T> {
     chunk.items.push(item);
     chunk.live += 1;
     this.#length += 1;
-    this.#live += 1;
   }
 
   at(position: number): T | undefined {
@@ -267,7 +260,6 @@ export class ChunkedList<T> {
 
     chunk.items[position % CHUNK_SIZE] = undefined;
     chunk.live -= 1;
-    this.#live -= 1;
     if (chunk.live === 0 && chunk.items.length === CHUNK_SIZE) this.#chunks.delete(index);
   }
 
@@ -286,7 +278,6 @@ export class ChunkedList<T> {
     const chunk = this.#chunks.get(index) ?? this.#emptyChunk(index);
     chunk.items[position % CHUNK_SIZE] = item;
     chunk.live += 1;
-    this.#live += 1;
   }
 
   /** An immutable view of the present list. */
