@@ -104,7 +104,8 @@ export function Messages(props: MessagesProps): JSX.Element {
         aria-label={say('messages')}
         onScroll={() => {
           position.onScroll();
-          if (position.isMovedByUser()) drawAhead();
+          // The scroll to the first unread message needs no rows ahead.
+          if (position.hasScrolled() || readPosition.firstUnread === 0) drawAhead();
         }}
         onWheel={position.markScrolled}
         onPointerDown={position.markScrolled}

@@ -1,6 +1,8 @@
 /* Keeps the first message on the screen in its place, where the browser's scroll anchoring does not. */
 
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { Page } from '../model/history.ts';
+import type { Scroller } from './list-position.ts';
 import { isOnScreen, rowsIn } from './row-events.ts';
 import { countRowsAbove } from './visible-rows.ts';
 
@@ -29,10 +31,7 @@ export function restore({ scroller, row, top }: Anchor): void {
 }
 
 /** Keeps the view still when a change of width rewraps the lines, as when a thread opens beside them. */
-export function useAnchorAcrossWidths(
-  scroller: { readonly current: HTMLElement | null },
-  isEnabled: boolean,
-): void {
+export function useAnchorAcrossWidths(scroller: Scroller, isEnabled: boolean): void {
   useLayoutEffect(() => {
     const element = scroller.current;
     if (element === null || !isEnabled) return undefined;
@@ -59,4 +58,29 @@ export function useAnchorAcrossWidths(
       element.removeEventListener('scroll', update);
     };
   }, [isEnabled]);
+}
+
+/**
+ * Keeps the view still when lines are appended to an excerpt (a range of older history). They would shift it,
+ * because the scroll position is measured from the bottom. Browsers correct such shifts, but not at the very
+ * bottom. So in an excerpt, their correction (`overflowAnchor`) is turned off, and this one replaces it.
+ */
+export function useAnchorInExcerpt(scroller: Scroller, isExcerpt: boolean, pages: readonly Page[]): void {
+  /** The page that was last at the previous change, and how many pixels of the list were below it. */
+  const anchor = useRef<{ readonly page: Element; readonly below: number } | null>(null);
+  const heightBelow = (page: Element): number =>
+    (page.parentElement?.getBoundingClientRect().bottom ?? 0) - page.getBoundingClientRect().bottom;
+
+  useLayoutEffect(() => {
+    const element = scroller.current;
+    if (element === null) return;
+
+    // Scrolls up by as much as the list has grown below the anchor.
+    const before = anchor.current;
+    if (before?.page.isConnected === true) element.scrollTop -= heightBelow(before.page) - before.below;
+
+    const last = isExcerpt ? [...element.querySelectorAll('.lines')].at(-1) : undefined;
+    anchor.current = last === undefined ? null : { page: last, below: heightBelow(last) };
+    element.style.overflowAnchor = isExcerpt ? 'none' : '';
+  }, [isExcerpt, pages]);
 }

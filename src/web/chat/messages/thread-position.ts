@@ -1,20 +1,15 @@
-/*
- * Decides where the thread panel is scrolled to, and marks what the user has seen there as read. On opening,
- * the panel goes to the reply that a link names, or else to the first unread line, or else stays at its end.
- * The position is measured from the bottom, as in `scroll-position.ts`.
- */
+/* The scroll position of a thread, and what the user has seen there. `position-states.ts` has the rules. */
 
-import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { mayPreview } from '../model/membership.ts';
-import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
+import type { VisibleRange } from '../model/reading.ts';
 import { isMessage, unreadInThread } from '../model/thread-reading.ts';
 import { isUserWatching, returns } from '../session/attention.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
+import { useListPosition, type ListPosition, type Scroller } from './list-position.ts';
 import type { ThreadPurpose } from './open-thread.ts';
-import { AT_END_PX, distanceFromEnd, highlight, useUnreadScroll } from './scroll-position.ts';
+import type { List } from './position-states.ts';
 import type { Thread, ThreadProps } from './thread-lines.ts';
-import { useVisibleRows } from './visible-rows.ts';
 
 interface PositionInputs extends ThreadProps {
   readonly purpose: ThreadPurpose;
@@ -22,19 +17,11 @@ interface PositionInputs extends ThreadProps {
   readonly readAtOpening: number;
 }
 
-export interface ThreadPosition {
+export interface ThreadPosition extends ListPosition {
   /** The ID of the line below the divider "New"; 0 if there is none. It stays while the thread is open. */
   readonly firstUnread: number;
-  /** The ID of the line to scroll to; null if there is none. */
-  readonly targetId: number | null;
-  readonly isAtEnd: boolean;
   /** Whether unread lines lie above those that the user has scrolled through. */
   readonly hasSkippedUnread: boolean;
-  /** Call this when the row of `targetId` has been rendered. */
-  readonly onFound: (row: Element) => void;
-  readonly onScroll: () => void;
-  /** Call this on any input with which the user may scroll. */
-  readonly markScrolled: () => void;
   readonly scrollToUnread: () => void;
   readonly scrollToEnd: () => void;
   readonly readAll: () => void;
@@ -43,7 +30,7 @@ export interface ThreadPosition {
 export function useThreadPosition(
   inputs: PositionInputs,
   thread: Thread,
-  scroller: RefObject<HTMLElement | null>,
+  scroller: Scroller,
 ): ThreadPosition {
   const { purpose, state, session, readAtOpening } = inputs;
   const { lines } = thread;
@@ -52,85 +39,56 @@ export function useThreadPosition(
     () => unreadInThread(state, { lines, readAtOpening }),
     [lines, readAtOpening, state.activity, state.conversations],
   );
-  const firstUnread = useFirstUnread(inputs, thread, oldestUnread);
 
-  const [isAtEnd, setIsAtEnd] = useState(true);
-  const updateIsAtEnd = (): void => setIsAtEnd(distanceFromEnd(scroller) < AT_END_PX);
-  const { hasScrolled, markScrolled, scrollToUnread } = useUnreadScroll(scroller, lastId, updateIsAtEnd);
+  // The divider stays where it was when the thread and Activity were loaded.
+  const isLoaded = useIsActivityLoaded(inputs) && thread.isLoaded;
+  const firstUnread = useMemo(() => (isLoaded ? oldestUnread : 0), [isLoaded]);
 
-  // Each opening has a new `purpose`, and scrolls once. A link's reply has no row if it was deleted.
-  const [reachedFor, setReachedFor] = useState<ThreadPurpose | null>(null);
-  const linkedId = lines.find((line) => line.id === purpose.replyId && isMessage(line))?.id;
-  const isSeekingUnread = reachedFor === null && !hasScrolled.current && purpose.shouldFocusComposer !== true;
-  const goalId = linkedId ?? ((isSeekingUnread && firstUnread) || null);
-  const isPositioned = firstUnread !== null && (reachedFor === purpose || goalId === null);
-
+  // A link waits for the whole thread. Its reply has no row if it was deleted.
+  const linked = lines.find((line) => isLoaded && line.id === purpose.replyId && isMessage(line));
+  const list: List = {
+    isThread: true,
+    isLoaded,
+    firstUnread,
+    lastId,
+    visit: purpose,
+    linkId: linked?.id ?? null,
+    shouldFocusComposer: purpose.shouldFocusComposer,
+  };
   const onSeen = useThreadReading(inputs, thread);
-  const visibleRows = useVisibleRows(scroller, isPositioned, onSeen);
+  const position = useListPosition(scroller, list, onSeen);
+  const { send } = position;
+
   // The first check comes at once, so that the range begins here even if the user scrolls on quickly.
-  useLayoutEffect(visibleRows.check, [isPositioned]);
+  useLayoutEffect(position.check, [position.countsAsSeen]);
   useEffect(() => {
-    visibleRows.checkSoon();
-    return returns.listen(visibleRows.checkSoon);
+    position.checkSoon();
+    return returns.listen(position.checkSoon);
   }, [lines, state.activity?.lines]);
 
-  // What was seen before a jump is marked first, so that it is not joined with what is seen after it.
-  const onJump = (): void => {
-    onSeen(NOTHING_VISIBLE);
-    visibleRows.onJump();
-  };
-
-  const onFound = (row: Element): void => {
-    onJump();
-    if (linkedId !== undefined) highlight(row);
-    if (goalId === firstUnread) scrollToUnread();
-    updateIsAtEnd();
-    setReachedFor(purpose);
-  };
-
-  const seenFrom = visibleRows.from ?? Infinity;
+  const seenFrom = position.from ?? Infinity;
   return {
-    firstUnread: firstUnread ?? 0,
-    targetId: firstUnread === null || isPositioned ? null : goalId,
-    isAtEnd,
+    ...position,
+    firstUnread,
     hasSkippedUnread: oldestUnread > 0 && oldestUnread < seenFrom && seenFrom < Infinity,
-    onFound,
-    onScroll() {
-      updateIsAtEnd();
-      visibleRows.checkSoon();
-    },
-    markScrolled,
     scrollToUnread() {
-      onJump();
-      scrollToUnread();
-      visibleRows.check();
+      send('to-unread');
+      position.check();
     },
-    scrollToEnd() {
-      markScrolled();
-      onJump();
-      scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
-    },
+    scrollToEnd: () => send('to-end'),
     readAll: () => session.activity.markThreadRead({ lines, readAtOpening }, { from: 0, last: lastId }),
   };
 }
 
-/** Returns `oldestUnread` as it was when the thread and Activity were loaded. Null until then. */
-function useFirstUnread(
-  { state, session }: PositionInputs,
-  thread: Thread,
-  oldestUnread: number,
-): number | null {
-  // A load of Activity that is under way matters only just after the page was opened.
+/** Whether Activity has been loaded once. That can be false only just after the page was opened. */
+function useIsActivityLoaded({ state, session }: PositionInputs): boolean {
   const [isActivityLoaded, setIsActivityLoaded] = useState(session.activity.hasLoaded);
   useAsyncEffect([state.isLoaded], async (isCurrent) => {
     if (!state.isLoaded) return;
     await session.activity.isLoaded;
     if (isCurrent()) setIsActivityLoaded(true);
   });
-
-  const firstUnread = useRef<number | null>(null);
-  if (thread.isLoaded && isActivityLoaded) firstUnread.current ??= oldestUnread;
-  return firstUnread.current;
+  return isActivityLoaded;
 }
 
 /**
@@ -153,10 +111,10 @@ function useThreadReading(
   };
 
   useEffect(() => {
-    const events = ['blur', 'pagehide', 'visibilitychange'];
-    for (const type of events) addEventListener(type, flush);
+    const listening = new AbortController();
+    for (const type of ['blur', 'pagehide', 'visibilitychange']) addEventListener(type, flush, listening);
     return () => {
-      for (const type of events) removeEventListener(type, flush);
+      listening.abort();
       flush();
     };
   }, []);
