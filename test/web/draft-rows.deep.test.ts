@@ -1,7 +1,7 @@
 /* The sidebar has a row for each conversation with a draft. `guest-chat.ts` describes the people. */
 
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { GuestChat } from './guest-chat.ts';
@@ -10,6 +10,7 @@ import { typeInto } from './typing.ts';
 let cluster: RealCluster;
 let browser: Browser;
 beforeAll(async () => {
+  vi.stubEnv('TEST_LATENCY_MS', '20');
   [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
 });
 afterAll(async () => {

@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { conclave } from '../support/conclave.ts';
 import { DEATHS_BY_DEPTH, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -56,6 +56,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
   }
 
   beforeAll(async () => {
+    vi.stubEnv('TEST_LATENCY_MS', '20');
     [cluster, browser] = await Promise.all([RealCluster.launch({ secret: 's'.repeat(43) }), startChromium()]);
     await conclave(cluster, 'settings', ...cluster.ids.map((id) => `${id}.publicUrl=${siteOf(id)}`));
     for (const id of cluster.ids)

@@ -4,7 +4,7 @@
  */
 
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MAX_WAIT_MS } from '../../src/web/chat/session/waits.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -27,6 +27,7 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
   let room: string;
 
   beforeAll(async () => {
+    vi.stubEnv('TEST_LATENCY_MS', '20');
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     [ben, annElsewhere] = await Promise.all([cluster.connect('n1'), cluster.connect('n1')]);
     for (const line of ['1|okafor', 'profile|name|Ben Okafor']) await ben.askAll(line);

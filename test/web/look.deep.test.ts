@@ -1,7 +1,7 @@
 /* The geometry and visibility of the list of messages: the day's label, files, toolbars and the clock. */
 
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { SETTLING_MS } from '../../src/web/chat/code/preview-rows.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -24,6 +24,7 @@ let cluster: RealCluster;
 let browser: Browser;
 let ben: Awaited<ReturnType<RealCluster['connect']>>;
 beforeAll(async () => {
+  vi.stubEnv('TEST_LATENCY_MS', '20');
   [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   ben = await cluster.connect('n1');
   await ben.ask('1|ben');

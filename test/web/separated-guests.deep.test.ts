@@ -1,7 +1,7 @@
 /* A guest's page after a moderator has separated them from another guest. See `guest-chat.ts`. */
 
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { GuestChat } from './guest-chat.ts';
@@ -9,6 +9,7 @@ import { GuestChat } from './guest-chat.ts';
 let cluster: RealCluster;
 let browser: Browser;
 beforeAll(async () => {
+  vi.stubEnv('TEST_LATENCY_MS', '20');
   [cluster, browser] = await Promise.all([
     RealCluster.launch({ nodes: 1, nextRules: true }),
     startChromium(),

@@ -21,11 +21,23 @@ const HOLD_KEY = 'test.holdsReplies';
 /** Slows the page down from its next load on. */
 export async function addSlowLink(page: Page): Promise<void> {
   const delayMs = Number(process.env['TEST_LATENCY_MS'] ?? usualDelayMs());
-  if (delayMs > 0) await page.addInitScript(delaySockets, { delayMs, holdKey: HOLD_KEY });
+  if (delayMs === 0) return;
+
+  await page.addInitScript(delaySockets, { delayMs, holdKey: HOLD_KEY });
+  slowPages.add(page);
+}
+
+const slowPages = new WeakSet<Page>();
+
+/** Without the link, nothing would be held back or cut, and a test could pass by luck. */
+function requireSlowLink(page: Page): void {
+  if (!slowPages.has(page))
+    throw new Error('This page has no slow link. Set TEST_LATENCY_MS before opening it.');
 }
 
 /** Runs an action during which the page receives nothing, and then delivers what was held back. */
 export async function withRepliesHeld(page: Page, action: () => Promise<unknown>): Promise<void> {
+  requireSlowLink(page);
   await page.evaluate((key) => sessionStorage.setItem(key, 'yes'), HOLD_KEY);
   await action();
   await page.evaluate((key) => sessionStorage.removeItem(key), HOLD_KEY);
@@ -33,6 +45,7 @@ export async function withRepliesHeld(page: Page, action: () => Promise<unknown>
 
 /** Breaks the page's connection, runs an action during which it gets no other, and waits until it has one. */
 export async function whileOffline(page: Page, action: () => Promise<unknown>): Promise<void> {
+  requireSlowLink(page);
   const RealSocket = await page.evaluateHandle(() => {
     const working = WebSocket;
     globalThis.WebSocket = class extends working {

@@ -1,7 +1,7 @@
 /* Browser tests of the thread panel, the sidebar and the search form. */
 
 import type { Browser } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
@@ -19,6 +19,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
+    vi.stubEnv('TEST_LATENCY_MS', '20');
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   });
   afterEach(async () => {
