@@ -9,6 +9,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
+import { unlessFailed } from '../../base/unless-failed.ts';
 import { adoptPath, replaceFile } from '../../disk/durable-files.ts';
 import { BACKUP_FAILURES } from '../../status/rules-switch.ts';
 import { SWITCH_NOTE } from '../../uploads/file-folder.ts';
@@ -56,12 +57,4 @@ export function switchNoteIn(nodeFolder: string, folderId: string, version: numb
     },
     remove,
   };
-}
-
-function unlessFailed<Result>(useDisk: () => Result): Result | null {
-  try {
-    return useDisk();
-  } catch {
-    return null;
-  }
 }

@@ -65,7 +65,7 @@ interface MessagePageProps {
   readonly edits: ReadonlyMap<number, string>;
   readonly reactions: Conversation['reactions'];
   /** Called when the row of `targetId` has been rendered. */
-  readonly onFound: (row: Element, line: ConversationLine) => void;
+  readonly onFound: (row: Element) => void;
 }
 
 /**
@@ -103,7 +103,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     if (targetLine === undefined) return;
     const row = element.current?.querySelector(`[data-id="${targetLine.id}"]`) ?? null;
     if (row === null) setPlaceholder(null);
-    else onFound(row, targetLine);
+    else onFound(row);
   }, [targetLine, isPlaceholder]);
 
   return (
