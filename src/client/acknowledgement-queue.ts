@@ -1,4 +1,4 @@
-/** The content of the command `6|id`, which acknowledges that message and those before it. */
+/** The content of the command `6|id`, which tells the cluster not to push that message or earlier ones. */
 export interface Acknowledgement {
   readonly id: number;
   /** The messages whose IDs can be forgotten once it is answered. */
@@ -6,14 +6,15 @@ export interface Acknowledgement {
 }
 
 /**
- * The messages that may be acknowledged, in the order of their pushes. A direct message is "urgent", because
- * it occupies the mailbox until then. A line of a room can wait, because its acknowledgement only moves the
- * position from which a device resumes.
+ * The pushed messages that wait for an acknowledgement, in the order of their pushes. A direct message is
+ * "urgent", because it occupies the mailbox until then. A line of a room can wait, because its
+ * acknowledgement only moves the position from which a device resumes.
  */
 export class AcknowledgementQueue {
   readonly #ids = new Set<number>();
   /** Those of `#ids` that are not urgent. */
   readonly #canWait = new Set<number>();
+  /** A live view of the messages that the user has not read yet. They must not be acknowledged. */
   readonly #unread: ReadonlySet<number>;
   /** Since when an acknowledgement is possible; null while none is. */
   #waitingSinceMs: number | null = null;
@@ -53,7 +54,7 @@ export class AcknowledgementQueue {
 
   /** Returns the widest possible acknowledgement. If there is none, the wait ends until more is read. */
   next(): Acknowledgement | null {
-    // An acknowledgement is cumulative, so it must stop before every unread message, by push and by ID.
+    // An acknowledgement is cumulative. So it must precede every unread message, in the queue and by ID.
     const pushed = [...this.#ids];
     const unread = pushed.filter((id) => this.#unread.has(id));
     const lowestUnread = unread.reduce((a, b) => Math.min(a, b), Infinity);
