@@ -1,6 +1,6 @@
 /*
  * Runs the HTTP upload or download of a file until it succeeds. A failed attempt is retried, at the next node
- * if this one has died. For a node that goes silent, see stalled-transfers.ts.
+ * if this one has died. An attempt that stalls keeps running, and races a second transfer, its "spare".
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { STALL_MS, withSpare, type Attempt } from './stalled-transfers.ts';
 
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 1_000;
-/** A transfer stops after this many TLS errors. One may be a single node's, but waiting cures none. */
+/** A TLS error gets one retry, because another node may have a valid certificate. Waiting does not help. */
 const MAX_TLS_ERRORS = 2;
 const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
   404: 'NOT_FOUND',
@@ -28,10 +28,7 @@ interface Transfer {
 
 /**
  * Calls `work` with an upload URL of the connected node, and again with a new one if it fails. A
- * `ClientError` is final.
- *
- * A stalled attempt gets a spare, which is a second call of this function with its own signal and a longer
- * `stallMs`.
+ * `ClientError` is final. Only the call for a spare passes `signal` and `stallMs`.
  */
 export async function transfer<Value>(
   file: Transfer,
@@ -44,7 +41,7 @@ export async function transfer<Value>(
 
   for (let tries = 1; ; tries++) {
     try {
-      // The client may have moved to another node, which can be tried at once.
+      // Pause only before a retry on the same connection. A new one may lead to a healthy node.
       const { url, connection } = await requestUploadUrl(file);
       if (connection === previousConnection) await sleep(RETRY_DELAY_MS);
       previousConnection = connection;
@@ -73,7 +70,7 @@ export async function transfer<Value>(
   }
 }
 
-/** Asks the connected node for an upload URL. `connection` changes whenever the client has reconnected. */
+/** Asks the connected node for an upload URL. `connection` is a label that changes at every reconnect. */
 async function requestUploadUrl(file: Transfer): Promise<{ readonly url: URL; readonly connection: string }> {
   const { text } = await file.sender.runCommand(requestLine('upload', file.bytes), file.options);
   const url = URL.parse(text);

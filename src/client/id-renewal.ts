@@ -1,23 +1,20 @@
 /*
  * Decides when a client that saves its state takes a new client ID. The ID is the secret of the login, and
- * the saved state may have been copied. A sign-in under the same ID would log that copy in too. So a client
- * that is logged out signs in only under an ID that it has made for that purpose.
- *
- * A client that is still logged in keeps its ID, and with it a device's position. That is how a bot resumes,
- * although it logs in at every start.
- *
- * The new ID takes over that position too, and the cluster expires the old one.
+ * the state file may have been copied. A sign-in under the same ID would log that copy in too. So before a
+ * sign-in, the client checks whether it is still logged in:
+ * - If so, it keeps its ID. That is how a bot resumes, although it signs in at every start.
+ * - If not, it takes a new ID. The cluster expires the old one, and a device resumes where that one stopped.
  *
  * The cluster recognizes a resent command only under the same ID. The ID therefore changes only when all
- * commands before the sign-in have their replies. Those behind it have no numbers yet.
+ * commands before the sign-in have their replies. The commands after it have not been sent yet.
  */
 
 import type { ClientMachineOptions } from './client-types.ts';
 import { loginEffect, type Outbox, type WaitingCommand } from './outbox.ts';
 
 /**
- * A small query that is `denied` without a login. The client cannot rely on the notice of a logout. That may
- * arrive after the handshake, and a copy of the ID can erase it, by creating an account and deleting it.
+ * Any small query that is `denied` without a login; this one lists the blocked users. The notice of a logout
+ * is no substitute, because it may arrive after the handshake, or be erased through a copy of the ID.
  */
 export const LOGIN_CHECK = 'blocked';
 
@@ -58,7 +55,7 @@ export class IdRenewal {
     this.#isFresh = true;
   }
 
-  /** Called whenever the client may send. */
+  /** Called whenever the client may send. An ID that is first used for something else may get copied. */
   onReady(): void {
     const hasSentNothing = this.#outbox.nextNumber === 1;
     if (hasSentNothing && this.#nextSignIn === undefined) this.#isFresh = false;

@@ -3,7 +3,7 @@
 import type { ClientReply } from './client-types.ts';
 import { fieldReader } from './rooms.ts';
 
-/** What the account sees of a thread's replies. Deleted ones and a message's further files do not count. */
+/** A thread's replies, without deleted ones. A reply with several files counts once. */
 export interface ThreadSummary {
   /** The ID of the thread's first message. */
   readonly id: number;
@@ -12,9 +12,12 @@ export interface ThreadSummary {
   /** The ID of the last reply, and its ISO-8601 time. */
   readonly lastReply: number;
   readonly lastTime: string;
-  /** The last four authors, the most recent last. The name of one without an account has a `~`. */
+  /** The last four authors, the most recent last. One without an account is written as `ann~`. */
   readonly repliers: readonly string[];
-  /** The last reply if it is another user's comment, or 0. The account's crossed replies are skipped. */
+  /**
+   * The ID of the last reply if it is another user's, and is shown only in the thread; otherwise 0. A reply
+   * that the account sent without having seen the lines before it is not taken as the last.
+   */
   readonly lastComment: number;
 }
 

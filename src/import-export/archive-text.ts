@@ -10,12 +10,14 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError, type ArchiveNotes } from './archive.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 
+const NEWLINE = 0x0a;
+
 /** Reads a whole file. @throws {TooLargeError} above `maxBytes`, or {ArchiveError} for a wrong encoding. */
 export async function readText(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
   if (size > maxBytes) throw new TooLargeError(size, maxBytes);
 
-  // Reading a small file waits for nothing, so signals and closing connections get their turn first.
+  // `readSmall` is synchronous. Without this pause, many small files would block signals and sockets.
   await nextTurn();
   const small = files.readSmall?.(name) ?? null;
   const chunks = small === null ? await files.open(name) : [small];
@@ -42,18 +44,18 @@ export async function readList(
 ): Promise<readonly unknown[]> {
   try {
     const text = await readText(files, name, maxBytes);
-    // Programs in Go write an empty list as null. An empty file is kept as `''`, for the message below.
-    const list: unknown = text.trim() === '' ? '' : (JSON.parse(text) ?? []);
+    const isEmpty = text.trim() === '';
+
+    // Programs in Go write an empty list as null.
+    const list: unknown = isEmpty ? undefined : (JSON.parse(text) ?? []);
     if (Array.isArray(list)) return list;
-    notes.addMalformed(name, list === '' ? 'is empty' : 'is not a JSON list');
+    notes.addMalformed(name, isEmpty ? 'is empty' : 'is not a JSON list');
   } catch (error) {
     if (error instanceof ArchiveError) throw error;
     notes.addMalformed(name, error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message);
   }
   return [];
 }
-
-const NEWLINE = 0x0a;
 
 /**
  * A part of an export is too large to read into memory. The message continues a sentence that begins with the
@@ -124,7 +126,7 @@ export async function* linesOf(
   if (bytes > 0) yield finishLine();
 }
 
-/** Yields the chunks of a file in UTF-8, in which lines can be split before they are decoded. */
+/** Converts UTF-16 to UTF-8, so that lines can be split at a byte. UTF-8 passes through unchecked. */
 async function* utf8Chunks(
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
   name: string,
@@ -136,12 +138,12 @@ async function* utf8Chunks(
   }
 }
 
-/** UTF-32, and UTF-16 without a byte order mark, can decode without an error. They begin as in `[\0`. */
+/** UTF-32, and UTF-16 without a byte order mark, may decode without an error, but with zeros: `[\0{\0`. */
 // oxlint-disable-next-line no-control-regex
 const LETTER_AND_ZERO = /^\0{0,3}[^\0]\0/;
 
 /**
- * Drops a character that is cut off at the end, so that the caller reports a truncated file as invalid JSON.
+ * Decodes strictly, but drops a character that is cut off at the end. A truncated file is then invalid JSON.
  * @param where the file, and the position in it.
  * @throws {ArchiveError} for another encoding.
  */

@@ -3,19 +3,22 @@
 import type { ClientReply } from '../client-types.ts';
 import { requestLine } from '../request-lines.ts';
 
-/** The results in a full reply. */
+/** The number of results that fill a page. */
 const PAGE_LINES = 50;
 
 /** The request that continues a search; null if the reply is a refusal, is the last one, or is full. */
 export function nextSearchLine(reply: ClientReply | null): string | null {
-  const [, cursor] = /^more\|(\d+)$/.exec(reply?.code === 'ok' ? reply.text : '') ?? [];
-  if (reply === null || cursor === undefined || reply.lines.length >= PAGE_LINES) return null;
+  if (reply?.code !== 'ok' || reply.lines.length >= PAGE_LINES) return null;
+
+  // The reply ends with `more|1234` if the search can continue from that cursor.
+  const [, cursor] = /^more\|(\d+)$/.exec(reply.text) ?? [];
+  if (cursor === undefined) return null;
 
   const [verb, words = '', conversation = ''] = reply.line.split('|');
   return requestLine(verb as 'search' | 'find', words, conversation, cursor);
 }
 
-/** Returns one reply with a full page of results, or with all. A failed request replaces it. */
+/** Joins replies until the page is full or the search ends. If a request fails, returns only its reply. */
 export async function withFullPage(
   first: ClientReply | null,
   request: (line: string) => Promise<ClientReply | null>,

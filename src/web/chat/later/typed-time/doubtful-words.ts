@@ -1,6 +1,7 @@
 /*
- * The words that `doubts.ts` looks for, without accents. Every reader uses the words of all languages,
- * because people also type in one that the page does not show. Each example preselects no time.
+ * Words that show that a typed time, as in "call Bob tomorrow after lunch", was understood only in part. When
+ * `doubts.ts` finds one, the page proposes no time, as for each example below. The words have no accents.
+ * Those of all languages always apply, because people also type in one that the page does not show.
  */
 
 /** Joins patterns into the source of one. Their keys are only labels. */

@@ -20,31 +20,33 @@ export function isDoubtful(before: string, after: string, grammars: readonly Gra
   // As in "before Friday", or "3pm Berlin time".
   if (ENDS_IN_QUALIFIER.test(before) || CONTINUES_TIME.test(after)) return true;
 
-  // As in "tomorrow call Bob after lunch". The blank keeps the two sides from forming a phrase.
+  // As in "tomorrow call Bob after lunch". `BLANK` is a filler that keeps the two sides apart.
   if ((before + BLANK + after).search(TIME_WORD) >= 0) return true;
 
-  // As in "at 3pm water the plants weekly", or the typo in "firday at 3pm".
+  // The first and last word of each side may be about time, as in "at 3pm water the plants weekly". It may
+  // also be a day's short name ("sat"), or a typo in its full name ("firday").
   const edgeWords = [before, after].flatMap((text) => {
     const words = text.toLowerCase().match(/[a-z]+/g) ?? [];
     return [...words.slice(0, 1), ...words.slice(-1)];
   });
   const timeWord = new RegExp(`^(?:${AT_EDGE}|${grammars.map((it) => it.homonyms.source).join('|')})$`);
-  const spellings = grammars.flatMap((it) => it.spellings.split(' '));
-  return edgeWords.some((word) => timeWord.test(word) || spellings.some((it) => isTypoOf(word, it)));
+  const dayNames = grammars.flatMap((it) => it.spellings.split(' '));
+  return edgeWords.some((word) => timeWord.test(word) || dayNames.some((it) => isTypoOf(word, it)));
 }
 
 /** Whether the text suggests another hour than the one that would be assumed. */
 export function suggestsOtherHour(before: string, after: string, { clock, part, instant }: Meaning): boolean {
+  // A delay, such as "in 20 minutes", assumes no hour.
   if (instant !== undefined) return false;
 
-  // As in "tomorrow, say 3".
+  // No time of day was read, but a number follows, as in "tomorrow, say 3".
   if (clock === undefined) return /^\W*(?:[a-z]+ )?\d\d?\b/i.test(after);
 
-  // As in "dinner tomorrow at 9".
+  // Neither "pm" nor a part of the day fixes the hour, as in "dinner tomorrow at 9".
   return !clock.isExact && part === undefined && `${before} ${after}`.search(EVENING_WORD) >= 0;
 }
 
-/** Whether two words differ by one letter that is missing, added, wrong or moved. */
+/** Whether the words are equal once each loses at most one letter: "firday" and "friday" give "frday". */
 function isTypoOf(word: string, spelling: string): boolean {
   const shortened = (it: string): string[] => [
     it,

@@ -29,14 +29,14 @@ export interface FoundTime {
 
 export type TimeReader = (sentence: string, now: Date) => FoundTime | null;
 
-/** Bounds the work of the patterns, and above all of the library's. */
+/** Bounds the time that the patterns take, above all those of the library `chrono-node`. */
 export const MAX_SENTENCE_LENGTH = 1_000;
 /** The hour of a day without a time, as in Slack. */
 const DEFAULT_HOUR = 9;
 /** The first and the last hour of each part of the day. */
 const HOURS_OF = { morning: [1, 11], afternoon: [12, 20], evening: [17, 23], tonight: [17, 23] } as const;
 
-/** Quotes, code, links, rooms and mentions are never read as a time. They are overwritten with `BLANK`. */
+/** Quotes, code, links, rooms and mentions are never read as a time. They are overwritten with a filler. */
 const LITERAL = /"[^"]*"|[“„][^“”„]*[“”]|«[^«»]*»|`[^`]*`|https?:\S+|#\S+|@[a-z]\S*/gi;
 /** Inside a sentence, a time needs one of these words. "Send Friday notes to Ann" has none. */
 const INTRODUCED =
@@ -88,9 +88,10 @@ function phraseIn(text: string, grammar: Grammar, now: Date): Piece | null {
   const [words, after] = [withoutAccents(text.slice(start, end)), text.slice(end)];
   if (others.length > 0 || END_OF_PHRASE.test(after)) return { start, end, meaning };
 
-  // A single piece that other words follow may belong to them.
+  // A single piece that other words follow may belong to them, as in "send Friday notes" or "at 10 bugs".
   if (start > 0 && !INTRODUCED.test(words)) return null;
-  return meaning.clock !== undefined && BARE_NUMBER.test(words) ? null : first;
+  if (meaning.clock !== undefined && BARE_NUMBER.test(words)) return null;
+  return first;
 }
 
 /** Returns null if the meaning is ambiguous, contradicts itself, or lies in the past. */
@@ -130,6 +131,8 @@ function hourOf({ clock, part }: Meaning, { firstPlainHour }: Grammar): number |
   // Midnight may begin or end the day that is named.
   const { hour, isExact } = clock;
   if (hour % 24 === 0) return null;
+
+  // "At 3pm" is exact. "At 10" is taken as the morning, but "at 3" needs a part of the day.
   if (part === undefined) return isExact || hour >= firstPlainHour ? hour : null;
 
   const [from, to] = HOURS_OF[part];
@@ -147,6 +150,7 @@ function dayOf({ date, weekday }: Meaning, now: Date): Date | null {
   const days = (wanted - today + 7) % 7 || 7;
   if (!weekday.isNext) return wanted === today ? null : inDays(now, days, 0);
 
-  // "Next Friday" is the coming one to some people, and that of next week to others, so both must agree.
+  // "Next Friday" is the coming one to some people, and that of next week to others. They agree only once
+  // this week's has come. On a Sunday, though, "next Monday" may not mean tomorrow.
   return wanted <= today && days > 1 ? inDays(now, days, 0) : null;
 }
