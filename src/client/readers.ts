@@ -5,15 +5,15 @@ import type { Acknowledgement } from './acknowledgement-queue.ts';
 import type { ShownIds } from './shown-ids.ts';
 
 export interface Reader {
-  /** Records a line of a conversation. Only devices get those, so it returns a device reader. */
-  afterLine(id: number): Reader;
-  idsToSave(): readonly number[];
+  /** Records a line of a conversation, and returns the reader from now on, which is always a device's. */
+  advance(id: number): Reader;
+  remembered(): readonly number[];
   /** Called before a repeated push, and before a new one that may be the first of a new chat. */
-  checkCursor(id: number, familiarity: 'pushed-before' | 'never-pushed'): void;
+  checkChat(id: number, familiarity: 'pushed-before' | 'never-pushed'): void;
   /** Forgets the messages that cannot come again. Returns false if the acknowledgement is in doubt. */
-  acknowledged(acknowledgement: Acknowledgement, effect: 'proven' | 'unproven'): boolean;
+  acknowledged(acknowledgement: Acknowledgement, isProven: boolean): boolean;
   dropDoubt(id: number): void;
-  loginChanged(account: 'switched' | 'kept'): void;
+  loginChanged(isOtherAccount: boolean): void;
   /** Moves the cursor back, so that it hides no line after `id`. */
   moveBackTo(id: number): void;
 }
@@ -24,12 +24,12 @@ export function mailboxReader(shown: ShownIds, firstCursor: number): Reader {
   const inDoubt = new Set<number>();
 
   const mailbox: Reader = {
-    afterLine: (id) => deviceReader(shown, mailbox, firstCursor).afterLine(id),
-    idsToSave: () => shown.readIds,
-    checkCursor() {},
-    acknowledged({ id: upTo, covers }, effect) {
+    advance: (id) => deviceReader(shown, mailbox, firstCursor).advance(id),
+    remembered: () => shown.readIds,
+    checkChat() {},
+    acknowledged({ id: upTo, covers }, isProven) {
       for (const id of covers) inDoubt.add(id);
-      if (effect === 'unproven') return false;
+      if (!isProven) return false;
 
       // The mailbox is pushed before newer messages. So an older one that has not come again never will.
       for (const id of inDoubt) if (id <= upTo && inDoubt.delete(id)) shown.delete(id);
@@ -52,15 +52,16 @@ export function deviceReader(shown: ShownIds, mailbox: Reader, cursor: number): 
   let cursorBeforeReset: number = NO_MESSAGE;
 
   return {
-    idsToSave: () => shown.readIds.filter((id) => id > acknowledgedUpTo),
-    afterLine(id) {
+    ...mailbox,
+    remembered: () => shown.readIds.filter((id) => id > acknowledgedUpTo),
+    advance(id) {
       if (id <= cursor) shown.add(id);
       else cursor = id;
       return this;
     },
-    checkCursor(id, familiarity) {
-      // A new line below the cursor suggests a chat that was set up again, and counts from 1. The old IDs
-      // must go too, because the next run would resume after the highest one.
+    checkChat(id, familiarity) {
+      // A new line below the cursor suggests that the chat was set up again, so that IDs restart at 1. The
+      // old IDs must go too, because the next run would resume after the highest one.
       if (familiarity === 'never-pushed' && id <= cursor) {
         shown.deleteReadUpTo(Infinity);
         cursorBeforeReset = Math.max(cursorBeforeReset, cursor);
@@ -75,14 +76,13 @@ export function deviceReader(shown: ShownIds, mailbox: Reader, cursor: number): 
       // being pushed again, and only their IDs keep them from being shown twice.
       shown.deleteReadUpTo(Math.min(acknowledgement.id, cursor));
       acknowledgedUpTo = Math.max(acknowledgedUpTo, acknowledgement.id);
-      return mailbox.acknowledged(acknowledgement, 'proven');
+      return mailbox.acknowledged(acknowledgement, true);
     },
-    dropDoubt: (id) => mailbox.dropDoubt(id),
-    loginChanged(account) {
+    loginChanged(isOtherAccount) {
       // Two accounts can get the same line of a room, and each must be shown it.
-      if (account === 'switched') shown.deleteReadUpTo(Infinity);
+      if (isOtherAccount) shown.deleteReadUpTo(Infinity);
       acknowledgedUpTo = NO_MESSAGE;
-      mailbox.loginChanged(account);
+      mailbox.loginChanged(isOtherAccount);
     },
     moveBackTo(id) {
       cursor = Math.min(cursor, id);

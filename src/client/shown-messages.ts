@@ -71,7 +71,7 @@ export class ShownMessages {
 
   /** The IDs to save, so that a later run does not show these messages again. */
   get remembered(): readonly number[] {
-    return this.#reader.idsToSave();
+    return this.#reader.remembered();
   }
 
   /** Called when the cluster does not know the client. The chat may have been set up again, and reuse IDs. */
@@ -90,7 +90,7 @@ export class ShownMessages {
     if (familiarity === 'unknown') return;
 
     if (familiarity === 'never-pushed') this.#shown.delete(id);
-    if (familiarity === 'pushed-before' || this.#mayBeNewChat) this.#reader.checkCursor(id, familiarity);
+    if (familiarity === 'pushed-before' || this.#mayBeNewChat) this.#reader.checkChat(id, familiarity);
     this.#mayBeNewChat = false;
   }
 
@@ -119,7 +119,7 @@ export class ShownMessages {
     if (from === 'room') this.#isAfterGap = false;
     if (!canWait) this.queue.beforeUrgentPush(nowMs);
 
-    this.#reader = this.#reader.afterLine(id);
+    this.#reader = this.#reader.advance(id);
     const novelty = this.recordPush(id, nowMs);
     if (canWait) this.queue.letWait(id);
     return novelty;
@@ -131,12 +131,12 @@ export class ShownMessages {
   }
 
   /** @param reply `stored` if an earlier attempt may have run, so that this may be a copy of its reply. */
-  acknowledged(acknowledgement: Acknowledgement, nowMs: number, reply: 'fresh' | 'stored'): void {
+  acknowledged(sent: Acknowledgement, nowMs: number, reply: 'fresh' | 'stored'): void {
     // A program's acknowledgement has no effect if its message was deleted, or taken by another reader,
     // between two connections. The reply does not say so. It proves the effect only if the message was pushed
     // on this connection, and the command has run there too.
-    const effect = reply === 'fresh' && this.queue.has(acknowledgement.id) ? 'proven' : 'unproven';
-    if (this.#reader.acknowledged(acknowledgement, effect)) this.queue.remove(acknowledgement.covers, nowMs);
+    const isProven = reply === 'fresh' && this.queue.has(sent.id);
+    if (this.#reader.acknowledged(sent, isProven)) this.queue.remove(sent.covers, nowMs);
   }
 
   connectionLost(): void {
@@ -178,9 +178,9 @@ export class ShownMessages {
 
     // A created account is another one even if it has the name of the last, as in a new chat.
     const hasNewName = login !== null && login.toLowerCase() !== this.#lastLogin?.toLowerCase();
-    const isSwitch = kind === 'created' || (hasNewName && this.#lastLogin !== null);
-    this.#reader.loginChanged(isSwitch ? 'switched' : 'kept');
-    if (!isSwitch && !hasNewName) return;
+    const isOtherAccount = kind === 'created' || (hasNewName && this.#lastLogin !== null);
+    this.#reader.loginChanged(isOtherAccount);
+    if (!isOtherAccount && !hasNewName) return;
 
     this.#reader.moveBackTo(NO_MESSAGE);
     this.#lastLogin = login;
