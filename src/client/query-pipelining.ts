@@ -1,6 +1,7 @@
 /*
  * The order in which a client with `pipelining: 'queries'` sends its commands. A query changes nothing in the
- * cluster, and every other command is a "write".
+ * cluster, and every other command is a "write". The outbox holds a command as `waiting` until it is first
+ * sent, and then as `numbered` until its final reply.
  *
  * - One write is unanswered at a time, so writes keep their order even if a node refuses one for the moment.
  * - Queries travel together. One that depends on an earlier write waits for that write's final reply.
@@ -63,7 +64,8 @@ export function nextWrite(
 ): NumberedCommand | WaitingCommand | undefined {
   const unanswered = unansweredWrite(outbox);
   const write = unanswered ?? firstWaitingWrite(outbox);
-  // A login needs a `hello` that has succeeded, and the queue of password checks is requested only then.
+  // Logins and other passwords wait for the reply to `hello`. Only then can the client ask a busy node to
+  // queue password checks.
   if (write === undefined || (hello === 'pending' && holdsPassword(write.line))) return undefined;
   if (unanswered !== undefined) return isDue(unanswered, nowMs) ? unanswered : undefined;
 

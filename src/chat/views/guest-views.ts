@@ -11,22 +11,23 @@ import { welcomeRooms } from '../state/settings-and-hooks.ts';
 import { MAX_GUEST_NAMES, type GuestFields } from '../text/other-guests.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 
-/** What the list of rooms tells a room's operators about its guests. */
+/** What the list of rooms tells a room's operators about its guests. Counts of 0 are left out. */
 export function guestFieldsOf(state: ChatState, room: Readonly<Room>): GuestFields {
-  const { present, invited, signUps } = guestAudienceOf(state, room);
+  const { present, invited, signUps: signUpsLeft } = guestAudienceOf(state, room);
   const named = [...present, ...invited].slice(0, MAX_GUEST_NAMES);
   return {
     guests: present.length || undefined,
     invitedGuests: invited.length || undefined,
-    guestSignUps: signUps || undefined,
+    guestSignUps: signUpsLeft || undefined,
     guestNames: named.length === 0 ? undefined : named.map((it) => state.accounts.get(it)?.name ?? ''),
   };
 }
 
 interface GuestRoom extends GuestFields {
   readonly name: string;
+  /** How much history a new member can read. */
   readonly shows: Room['shows'];
-  /** Whether new members join it. They skip a private welcome room. */
+  /** Whether new accounts join it automatically, which needs a welcome room that is not private. */
   readonly isWelcome: boolean;
 }
 

@@ -19,21 +19,22 @@ export function deleteBackups(folder: string, names: readonly string[]): void {
   }
 }
 
-export function warnOfRetained(folder: string, { kept, spared }: Rotation): void {
+/** An expired backup may stay for its messages, for the last copies of uploaded files, or for both. */
+export function warnOfRetained(folder: string, { kept: forMessages, spared: forFiles }: Rotation): void {
   const shown = (name: string): string => shellPath(join(folder, name), process.cwd());
   const removal = (name: string): string =>
     `${shellCommand('rm -r', [shortPath(join(folder, name), process.cwd())])}*`;
 
-  for (const name of kept.filter((other) => !spared.has(other)))
+  for (const name of forMessages.filter((other) => !forFiles.has(other)))
     printError(
       `warning: ${shown(name)} is kept, because its cluster has no newer good backup. Once you no longer need that chat, run: ${removal(name)}`,
     );
 
-  for (const [name, files] of spared)
+  for (const [name, files] of forFiles)
     printError(
       `warning: ${shown(name)} is kept, because the newest backup lacks files that it has. It also retains data that users have deleted since.`,
       ...describeLastCopies(files, shortPath(join(folder, backupFilesFolder(name)), process.cwd())),
-      kept.includes(name)
+      forMessages.includes(name)
         ? 'It stays after that too, because its cluster has no newer good backup.'
         : `It expires once a new backup has them. To give them up instead, run: ${removal(name)}`,
     );

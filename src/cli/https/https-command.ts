@@ -91,19 +91,19 @@ async function setUp(config: ClusterConfig, options: HttpsCommandOptions & { nam
     config: configOn(host, config.file),
   }));
 
-  // A floating address that is in any machine's file is the cluster's own, and must not count as in use.
-  const site = siteOf(plan);
-  const ownSite = machines.map((it) => it.config.site).find((it) => it?.address === site?.address);
-  await checkMachines(members, plan, ownSite);
+  // The check refuses a floating address that already responds, unless a machine is configured with it.
+  const newSite = siteOf(plan);
+  const configuredSite = machines.map((it) => it.config.site).find((it) => it?.address === newSite?.address);
+  await checkMachines(members, plan, configuredSite);
 
-  const summary = await switchSite(machines, site, () => startHttps(plan, hosts, target));
+  const summary = await switchSite(machines, newSite, () => startHttps(plan, hosts, target));
 
   const withoutBackups = members.filter(({ status }) => status.nightlyBackup === null);
   startNightlyBackupsOn(withoutBackups.map(({ peer }) => peer.host));
   printLines(
     '',
     ...summary,
-    ...(site !== undefined && config.site === undefined ? [plainPortsNote(site)] : []),
+    ...(newSite !== undefined && config.site === undefined ? [plainPortsNote(newSite)] : []),
     ...(withoutBackups.length === 0 ? [] : NIGHTLY_NOTE),
     ...(await closingLines(config, `https://${nameOf(plan)}`)),
   );

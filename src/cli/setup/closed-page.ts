@@ -18,27 +18,27 @@ const WOULD_CLOSE = `${DO_NOT_RESTART}, because the new release would close its 
 
 /** Returns the warning against restarting this node with `config`, or null if no browser loses the page. */
 export async function closedPageWarning(
-  own: NodeAnswer,
+  restarting: NodeAnswer,
   cluster: ClusterAnswers,
   config: ClusterConfig,
 ): Promise<string | null> {
   // Only the status of release 1.2.0 and earlier lacks `rulesSwitch`.
-  const runsOldRelease = own.kind === 'up' && own.status.rulesSwitch === undefined;
+  const runsOldRelease = restarting.kind === 'up' && restarting.status.rulesSwitch === undefined;
   if (!runsOldRelease) return null;
 
   const shared = sharedSettingsIn(await settingsOfNodes(cluster, config));
   const { nodes } = withShared(config, shared === undefined ? null : validOnly(shared));
-  const node = nodes.find(({ id }) => id === own.node);
+  const node = nodes.find(({ id }) => id === restarting.node);
   if (node === undefined || !hasTlsPort(node) || isLoopbackHost(node.http.host)) return null;
 
   if (node.https === undefined && !/^https:/i.test(node.publicUrl ?? ''))
     return `${WOULD_CLOSE} Give ${node.id} an https address in ${config.file}, or set your proxy's URL: npx --no conclave settings publicUrl=https://HOST`;
 
-  // A proxy that is not listed as trusted would be refused too. Only a node that has had requests from it
-  // warns of it, so all nodes count. A warning that names one of the cluster's own machines does not.
-  const ownHosts = nodes.flatMap(({ peer, client, http }) => [peer.host, client.host, http.host]);
-  const namesOwnHost = (alarm: string): boolean => ownHosts.some((host) => alarm.includes(` ${host} `));
+  // Browsers may come through a proxy that is not trusted, which would be refused too. Any node that has seen
+  // one has an alarm with its address. Ignore the cluster's own machines, because they are still served.
+  const clusterHosts = nodes.flatMap(({ peer, client, http }) => [peer.host, client.host, http.host]);
+  const isAboutCluster = (alarm: string): boolean => clusterHosts.some((host) => alarm.includes(` ${host} `));
   const alarms = runningNodes(cluster).flatMap((status) => status.alarms);
-  const proxyAlarm = alarms.find((alarm) => alarm.includes(UNLISTED_PROXY) && !namesOwnHost(alarm));
+  const proxyAlarm = alarms.find((alarm) => alarm.includes(UNLISTED_PROXY) && !isAboutCluster(alarm));
   return proxyAlarm === undefined ? null : `${WOULD_CLOSE} A node warns that ${proxyAlarm}`;
 }

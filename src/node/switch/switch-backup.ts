@@ -56,11 +56,11 @@ export class SwitchBackup {
     return existsSync(dirname(this.#path));
   }
 
-  /** Replaces the stored backup with a new, verified one. After a failure, none is left. */
+  /** Replaces the stored backup with a new, verified one. If the child process fails, none is left. */
   async save(): Promise<Outcome> {
-    // Without a limit, `constrainedMemory` is 0 or huge. Beyond one, the system may kill the node too.
-    const spareBytes =
-      Math.min(totalmem(), process.constrainedMemory() || Infinity) - process.memoryUsage.rss();
+    // If the child process runs out of memory, the system may kill the node too, so check first.
+    const limitBytes = process.constrainedMemory() || Infinity; // It is 0 or huge if there is no limit.
+    const spareBytes = Math.min(totalmem(), limitBytes) - process.memoryUsage.rss();
     const neededBytes = this.#parts.snapshotBytes();
     if (neededBytes > spareBytes)
       return { kind: 'failed', failure: 'memory', why: `it needs ${wholeMB(neededBytes)} MB of memory` };
@@ -71,7 +71,7 @@ export class SwitchBackup {
     return outcome;
   }
 
-  /** After a failure the backup stays, so `status` still names it, and the next poll tries again. */
+  /** Never throws. A backup that cannot be deleted stays `isStored`, so the caller can try again later. */
   async remove(): Promise<void> {
     await rm(dirname(this.#path), { recursive: true, force: true }).catch(() => undefined);
   }

@@ -17,7 +17,7 @@ import { IdentityError } from '../storage/stores.ts';
 /** Where a folder's log ends. */
 export interface DataExtent {
   readonly lastIndex: number;
-  /** The index of the last commands, or else of the snapshot. Later entries are Raft's own. */
+  /** The last entry with commands, or the snapshot's index if none has. Later entries are Raft's own. */
   readonly lastChangeIndex: number;
 }
 
@@ -32,15 +32,16 @@ export async function readDataBelow(disk: DiskReader, version: number): Promise<
 
   // Every start comes here, so first try a cheap check that settles the usual cases. A snapshot has its
   // version in its first bytes. A cluster that was created with this version has it in its first log segment.
+  const keptCommands = 'of-short-log'; // Saves memory, because the commands' contents are not needed here.
   const newestSnapshot = disk.list().findLast(isSnapshotFileName);
   const beginningReaches =
     newestSnapshot === undefined
-      ? logReaches(readLog(withFirstSegmentOnly(disk), identity, 'of-short-log').entries, version)
+      ? logReaches(readLog(withFirstSegmentOnly(disk), identity, keptCommands).entries, version)
       : await snapshotReaches(disk, newestSnapshot, version);
   if (beginningReaches) return null;
 
   // If the newest snapshot is damaged, `readLog` falls back to an earlier one, so check that too.
-  const { snapshot, entries } = readLog(disk, identity, 'of-short-log');
+  const { snapshot, entries } = readLog(disk, identity, keptCommands);
   if (logReaches(entries, version)) return null;
   if (snapshot !== null && (await snapshotReaches(disk, snapshot.name, version))) return null;
 

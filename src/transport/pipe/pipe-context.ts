@@ -20,13 +20,13 @@ import type { RequestExceptions } from '../request-exceptions.ts';
 export interface PipeClock {
   /** Monotonic milliseconds from an arbitrary start, for deadlines. */
   nowMs(): number;
-  /** Milliseconds since 1970. Shown to people as the time of a message, and not used otherwise. */
+  /** Milliseconds since 1970, for dating messages. It stands still if the clock is set back a little. */
   wallTimeMs(): number;
-  /** The same clock, but it also goes back at once. The default is `wallTimeMs`. */
+  /** Like `wallTimeMs`, which is its default, but never stands still. For timers and second factors. */
   exactWallTimeMs?(): number;
-  /** `exactWallTimeMs`, or null while that date may be wrong. By default, every date is settled. */
+  /** `exactWallTimeMs`, or null while it may be wrong, as after a jump. By default, it is always trusted. */
   settledTimeMs?(): number | null;
-  /** `exactWallTimeMs`, or the last settled date while that is later. */
+  /** For setting timers. After a jump, it is the later of the old and new date, so none fires early. */
   latestTimeMs?(): number;
 }
 
@@ -77,7 +77,7 @@ export interface PipeContext {
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** The passwords that a node with a secret refuses, in lower case. The first call may be slow. */
   readonly commonPasswords?: () => ReadonlySet<string>;
-  /** Whether the node waits for the changes of `node/safe-defaults.ts`. */
+  /** Whether the node serves nothing yet, because it awaits the safe defaults for sign-up and history. */
   readonly lacksSafeDefaults?: () => boolean;
   /** Whether the rules may be older only because this node, or its cluster, has just started. */
   readonly isStarting?: () => boolean;

@@ -32,7 +32,7 @@ interface Refusals {
 
 /**
  * The chat drops a post that repeats a recent ID, so several nodes that announce at once cause one notice.
- * A sender's IDs are hashed with its webhook's key, which is never empty, so none can equal this one.
+ * The empty string stands in for a webhook's key. No real key is empty, so no sender can use this ID.
  */
 const NOTICE_ID = pendingIdOf('', 'refusal');
 const NOTICE_TIMEOUT_MS = 3_000;
@@ -43,16 +43,16 @@ const RETRY_DELAY_MS = 1_000;
 export class HookRefusals {
   readonly #source: HookSource;
   readonly #byBot = new Map<AccountIndex, Refusals>();
-  /** Settles when the latest scan for `list` has ended. */
-  #lastScan: Promise<unknown> = Promise.resolve();
-  /** The scan that has not begun yet. */
-  #nextScan: Promise<readonly RefusedWebhook[]> | null = null;
+  /** Resolves once the running scan and the queued one have ended. */
+  #scansEnded: Promise<unknown> = Promise.resolve();
+  /** The scan that waits for the running one. Null once it has begun. */
+  #queuedScan: Promise<readonly RefusedWebhook[]> | null = null;
 
   constructor(source: HookSource) {
     this.#source = source;
   }
 
-  /** Resolves after the first attempt at a notice, if one is due. */
+  /** Records a refusal. If a notice is due, it awaits the first attempt, and leaves retries running. */
   async report({ key, bot }: Sender): Promise<void> {
     const refusals = this.#refusalsOf(bot.index);
     refusals.refusedMs = this.#source.wallTimeMs();
@@ -67,20 +67,20 @@ export class HookRefusals {
     }
 
     if (refusals.isAnnouncing || this.#isWithin(HOUR_MS, refusals.noticeMs)) return;
-    await new Promise<void>((releaseSender) => void this.#announce(key, refusals, releaseSender));
+    await new Promise<void>((resolve) => void this.#announce(key, refusals, resolve));
   }
 
   /**
-   * Lists what this node has refused, and what the notices show of other nodes and earlier runs. Calls share
-   * the next scan, because concurrent scans would add up within one turn.
+   * Lists what this node has refused, and what the notices show of other nodes and earlier runs. Scans run
+   * one at a time, because several would add up within one turn. Calls during a scan share the next one.
    */
   list(): Promise<readonly RefusedWebhook[]> {
-    this.#nextScan ??= this.#lastScan.then(() => {
-      this.#nextScan = null;
+    this.#queuedScan ??= this.#scansEnded.then(() => {
+      this.#queuedScan = null;
       return this.#scan();
     });
-    this.#lastScan = this.#nextScan.catch(() => undefined);
-    return this.#nextScan;
+    this.#scansEnded = this.#queuedScan.catch(() => undefined);
+    return this.#queuedScan;
   }
 
   async #scan(): Promise<readonly RefusedWebhook[]> {
@@ -114,20 +114,20 @@ export class HookRefusals {
     return refusals;
   }
 
-  /** Posts the notice. The sender waits for one attempt only. If all fail, its next refusal starts again. */
-  async #announce(key: string, refusals: Refusals, releaseSender: () => void): Promise<void> {
+  /** Posts the notice, with retries. If all fail, the webhook's next refusal starts again. */
+  async #announce(key: string, refusals: Refusals, onAttempt: () => void): Promise<void> {
     refusals.isAnnouncing = true;
     try {
       for (let retries = 0; retries <= MAX_RETRIES; retries += 1) {
         if ((await this.#postNotice(key, refusals)) === 'over') return;
-        releaseSender();
+        onAttempt();
         await sleep(RETRY_DELAY_MS, undefined, { ref: false });
       }
     } catch (error) {
       this.#source.warn?.('webhook-refused', `no notice: ${String(error)}`);
     } finally {
       refusals.isAnnouncing = false;
-      releaseSender();
+      onAttempt();
     }
   }
 

@@ -22,6 +22,9 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
   }),
 );
 
+/** Postponed commands lose their tags, which may be long and matter only at the time of sending. */
+const NO_TAGS: IrcLine['tags'] = new Map();
+
 /**
  * Dispatches a command, or replies with an error numeric. A session is `registering` until IRC's handshake is
  * done. Then it is `open` if it has logged in, and `unauthenticated` if not. A command with `when: 'open'`
@@ -80,24 +83,18 @@ const ROOMS_AT: ReadonlyMap<string, number> = new Map([
 function channelFor(session: IrcSession, typed: string, command: string): string | null {
   if (!typed.startsWith('#') || session.rooms.has(typed)) return typed;
 
-  const names = session.views.resolveRoom(session.account, typed);
-  if (names.length > 1) {
+  // This searches only for inexact names, such as a display name. An address or previous name gives no match.
+  const matches = session.views.resolveRoom(session.account, typed);
+  if (matches.length > 1) {
     // IRC forbids automatic replies to a NOTICE.
-    if (command !== 'NOTICE') session.reply('403', typed, ambiguityText(ambiguousName(typed, names)));
+    if (command !== 'NOTICE') session.reply('403', typed, ambiguityText(ambiguousName(typed, matches)));
     return null;
   }
 
-  // `names` is also empty if the name finds a room as typed, as a previous name does. `CHATHISTORY` keeps
-  // such a name, because a client matches a batch of history to the name that it asked for.
-  if (command === 'CHATHISTORY' && names.length === 0) return typed;
+  // `CHATHISTORY` keeps a previous name, because a client expects the history under the name that it sent.
+  if (command === 'CHATHISTORY' && matches.length === 0) return typed;
 
-  // Keep the typed spelling if it differs from the address only in case.
-  const room = session.rooms.find(names[0] ?? typed);
+  // `find` follows a previous name too. Keep the typed spelling if it differs from the address only in case.
+  const room = session.rooms.find(matches[0] ?? typed);
   return room === null || isSameName(room.name, typed) ? typed : room.name;
 }
-
-/**
- * Postponed commands are stored without their tags, which may be long and are only meaningful at the time of
- * sending.
- */
-const NO_TAGS: IrcLine['tags'] = new Map();
