@@ -1,26 +1,43 @@
-/* The rules in which a program and a device differ. `ShownMessages` has one reader at a time. */
+/*
+ * Decides when `ShownMessages` may forget the ID of a shown message, which it keeps to hide repeats. That
+ * depends on the kind of client, and each kind has a `Reader`:
+ *
+ * - A plain client gets only its account's mailbox. It keeps an ID until the message has surely left that.
+ * - A device, such as the web page, gets the lines (messages and events) of all its account's conversations.
+ *   They come in order of ID, so one number can stand for many IDs: the "cursor", which is the newest so far.
+ *
+ * A new client starts with a mailbox reader. Its first line shows that it is a device.
+ */
 
 import { NO_MESSAGE } from '../chat/ids.ts';
 import type { Acknowledgement } from './acknowledgement-queue.ts';
 import type { ShownIds } from './shown-ids.ts';
 
 export interface Reader {
-  /** Records a line of a conversation, and returns the reader from now on, which is always a device's. */
+  /** Moves the cursor to a pushed line. Returns the reader to use from now on, which is a device reader. */
   advance(id: number): Reader;
+  /** The IDs to save for the client's next run. */
   remembered(): readonly number[];
-  /** Called before a repeated push, and before a new one that may be the first of a new chat. */
+  /**
+   * Handles a chat that was erased and set up again, so that its IDs restart at 1. It is called before each
+   * repeated push, and before a new one if the cluster has just forgotten the client.
+   */
   checkChat(id: number, familiarity: 'pushed-before' | 'never-pushed'): void;
-  /** Forgets the messages that cannot come again. Returns false if the acknowledgement is in doubt. */
+  /**
+   * Forgets the IDs that cannot be pushed again. Returns false if they must be acknowledged once more.
+   * @param isProven whether the cluster's reply proves that the messages have left the mailbox.
+   */
   acknowledged(acknowledgement: Acknowledgement, isProven: boolean): boolean;
+  /** Takes an ID out of `inDoubt`, because its message was pushed again, or the ID was forgotten. */
   dropDoubt(id: number): void;
   loginChanged(isOtherAccount: boolean): void;
   /** Moves the cursor back, so that it hides no line after `id`. */
   moveBackTo(id: number): void;
 }
 
-/** A program reads only its account's mailbox. `firstCursor` is for a device reader that replaces this. */
+/** @param firstCursor where the cursor starts if the client turns out to be a device. */
 export function mailboxReader(shown: ShownIds, firstCursor: number): Reader {
-  /** The messages whose acknowledgement under the current login may have had no effect. */
+  /** The messages that were acknowledged under this login without proof. They may still be in the mailbox. */
   const inDoubt = new Set<number>();
 
   const mailbox: Reader = {
@@ -31,7 +48,7 @@ export function mailboxReader(shown: ShownIds, firstCursor: number): Reader {
       for (const id of covers) inDoubt.add(id);
       if (!isProven) return false;
 
-      // The mailbox is pushed before newer messages. So an older one that has not come again never will.
+      // The mailbox is pushed oldest first. So a proof for `upTo` also ends the doubt about older messages.
       for (const id of inDoubt) if (id <= upTo && inDoubt.delete(id)) shown.delete(id);
       return true;
     },
@@ -42,33 +59,33 @@ export function mailboxReader(shown: ShownIds, firstCursor: number): Reader {
   return mailbox;
 }
 
-/**
- * A device reads the mailbox and all its account's conversations, in order of ID. Its cursor is the newest
- * line so far. A line at or below the cursor was already shown, or was left out on purpose.
- */
+/** Adds the cursor to a mailbox reader. Lines at or below it were shown, or were left out on purpose. */
 export function deviceReader(shown: ShownIds, mailbox: Reader, cursor: number): Reader {
   /** The newest line that was acknowledged under this login. The next run resumes after it. */
   let acknowledgedUpTo: number = NO_MESSAGE;
+  /** Where the cursor stood before `checkChat` reset it, in case that was a mistake. */
   let cursorBeforeReset: number = NO_MESSAGE;
 
   return {
     ...mailbox,
     remembered: () => shown.readIds.filter((id) => id > acknowledgedUpTo),
     advance(id) {
+      // An ID in `shown` hides its line.
       if (id <= cursor) shown.add(id);
       else cursor = id;
       return this;
     },
     checkChat(id, familiarity) {
-      // A new line below the cursor suggests that the chat was set up again, so that IDs restart at 1. The
-      // old IDs must go too, because the next run would resume after the highest one.
+      // A new line below the cursor suggests a new chat, so the cursor is reset. The old IDs must go too,
+      // because the next run would resume after the highest one.
       if (familiarity === 'never-pushed' && id <= cursor) {
         shown.deleteReadUpTo(Infinity);
         cursorBeforeReset = Math.max(cursorBeforeReset, cursor);
         cursor = NO_MESSAGE;
       }
 
-      // That line may only have been skipped earlier in the same chat. Then the repeats must stay hidden.
+      // The reset is a mistake if the chat is the same, and the new line had only been skipped. The lines
+      // that were shown before the reset then come again, and must stay hidden.
       if (familiarity === 'pushed-before' && id <= cursorBeforeReset) shown.add(id);
     },
     acknowledged(acknowledgement) {

@@ -21,7 +21,10 @@ type OnWithdrawn = (ids: readonly number[]) => void;
 
 /**
  * Decides which pushed messages are shown, and which are acknowledged. Until a message is acknowledged, the
- * cluster pushes it again after each reconnect or login. `#reader` has the rules for one kind of client.
+ * cluster pushes it again after each reconnect or login. `#shown` has the IDs that hide those repeats.
+ *
+ * For each push, `ClientSession` calls `checkTime`, and then `recordPush` or `recordDevicePush`. A "device"
+ * is a client that gets the lines of all its account's conversations, and not only the mailbox.
  *
  * An acknowledgement applies to the current login. So a message enters `queue` only if it was certainly
  * pushed for that login, on this connection. The login is "uncertain" while a command may be changing it.
@@ -34,8 +37,11 @@ export class ShownMessages {
   readonly #shown: ShownIds;
   readonly #times: PushTimes;
   readonly #onWithdrawn: OnWithdrawn | undefined;
+  /** Decides when an ID can leave `#shown`, which differs between a device and a plain client. */
   #reader: Reader;
+  /** True from `sessionExpired` until a push whose time tells whether it is a repeat. */
   #mayBeNewChat = false;
+  /** True from `linesSkipped` until the next line of a room. */
   #isAfterGap = false;
   #login: string | null;
   #lastLogin: string | null;
@@ -49,7 +55,8 @@ export class ShownMessages {
     this.#onWithdrawn = onWithdrawn;
     this.#login = this.#lastLogin = login;
 
-    // All lines up to the newest saved one were shown. But with `onWithdrawn`, some may not have been read.
+    // A device hides the lines up to its cursor, which starts at the newest saved ID. With `onWithdrawn`, it
+    // starts at 0, because an older line may have stayed unread, and must be shown again.
     const cursor = login !== null && onWithdrawn === undefined ? Math.max(NO_MESSAGE, ...shown) : NO_MESSAGE;
     const mailbox = mailboxReader(this.#shown, cursor);
     this.#reader = device ? deviceReader(this.#shown, mailbox, cursor) : mailbox;
@@ -74,17 +81,17 @@ export class ShownMessages {
     return this.#reader.remembered();
   }
 
-  /** Called when the cluster does not know the client. The chat may have been set up again, and reuse IDs. */
+  /** Called when the cluster does not know the client. It may hold a new chat, whose IDs restart at 1. */
   sessionExpired(): void {
     this.#mayBeNewChat = true;
   }
 
-  /** Called when the node leaves a gap in the lines of rooms, because the device is far behind. */
+  /** Called at the notice `!gap`: the device is so far behind that the node skips old lines of rooms. */
   linesSkipped(): void {
     this.#isAfterGap = true;
   }
 
-  /** Called before a push is recorded. The time tells a repeat from a new chat's message with the same ID. */
+  /** Keeps an old ID from hiding a new chat's message with the same ID. Only their times tell them apart. */
   checkTime(id: number, timeMs: number): void {
     const familiarity = this.#times.record(id, timeMs);
     if (familiarity === 'unknown') return;
@@ -94,13 +101,14 @@ export class ShownMessages {
     this.#mayBeNewChat = false;
   }
 
+  /** Remembers a message and queues its acknowledgement. The caller shows it only if it is `new`. */
   recordPush(id: number, nowMs: number): 'new' | 'shown-before' {
     const isNew = !this.#shown.has(id);
     this.#shown.add(id);
     if (isNew && this.#onWithdrawn !== undefined) this.#shown.markUnread(id);
     this.#reader.dropDoubt(id);
 
-    // An unread ID stays even beyond the limit, because it must block acknowledgements.
+    // Forgets the oldest IDs beyond the limit. An unread one stays, because it must block acknowledgements.
     for (const oldest of this.#shown) {
       if (this.#shown.size <= MAX_REMEMBERED || this.#shown.unread.has(oldest)) break;
       this.#shown.delete(oldest);
@@ -114,7 +122,8 @@ export class ShownMessages {
   }
 
   recordDevicePush(id: number, nowMs: number, from: 'room' | 'direct' = 'direct'): 'new' | 'shown-before' {
-    // The first line after a gap is urgent. Until it is acknowledged, a reconnect would skip new lines too.
+    // The acknowledgement of a room's line can wait, except for the first after a gap. Until that one is
+    // acknowledged, the device is still far behind, and a reconnect would skip the new lines too.
     const canWait = from === 'room' && !this.#isAfterGap;
     if (from === 'room') this.#isAfterGap = false;
     if (!canWait) this.queue.beforeUrgentPush(nowMs);
@@ -130,9 +139,12 @@ export class ShownMessages {
     this.queue.startWaitIfRead(id, nowMs);
   }
 
-  /** @param reply `stored` if an earlier attempt may have run, so that this may be a copy of its reply. */
+  /**
+   * Called when the cluster has answered an acknowledgement with `ok`.
+   * @param reply `stored` if the command was sent before, so that the cluster may only repeat its old reply.
+   */
   acknowledged(sent: Acknowledgement, nowMs: number, reply: 'fresh' | 'stored'): void {
-    // A program's acknowledgement has no effect if its message was deleted, or taken by another reader,
+    // A plain client's acknowledgement has no effect if its message was deleted, or taken by another client,
     // between two connections. The reply does not say so. It proves the effect only if the message was pushed
     // on this connection, and the command has run there too.
     const isProven = reply === 'fresh' && this.queue.has(sent.id);
@@ -155,7 +167,10 @@ export class ShownMessages {
     this.#arrivedWhileUncertain ??= [];
   }
 
-  /** Returns `unclear` if messages may belong to either login. A new connection pushes them again. */
+  /**
+   * Ends the uncertainty. Returns `unclear` if some messages may belong to the old login or to the new one.
+   * The caller then reconnects, so that the cluster pushes those of the new login again.
+   */
   loginSettled(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const arrived = this.#arrivedWhileUncertain ?? [];
     this.#arrivedWhileUncertain = null;
@@ -163,8 +178,8 @@ export class ShownMessages {
     if (outcome.kind !== 'unchanged') this.#changeLogin(outcome);
 
     if (hasLoginEnded) {
-      const hasUnassigned = this.#withdrawUnread() > 0 || arrived.length > 0;
-      return hasUnassigned && outcome.login !== null ? 'unclear' : 'clear';
+      const hasUnclearMessages = this.#withdrawUnread() > 0 || arrived.length > 0;
+      return hasUnclearMessages && outcome.login !== null ? 'unclear' : 'clear';
     }
 
     // There was only one login meanwhile, so all messages belong to it.
@@ -182,6 +197,7 @@ export class ShownMessages {
     this.#reader.loginChanged(isOtherAccount);
     if (!isOtherAccount && !hasNewName) return;
 
+    // The cursor must not hide any line from an account that is new to this client.
     this.#reader.moveBackTo(NO_MESSAGE);
     this.#lastLogin = login;
   }
