@@ -1,5 +1,6 @@
 /*
- * The headings that a table of people may have. A cell must be one of them as a whole. Otherwise the row
+ * The column headings that a table of people may have. `table.ts` tries the groups below in their order, to
+ * choose the column with the addresses. A cell must match a heading as a whole. Otherwise the row
  * `Ben,no email` would pass for a header, and Ben would be left out.
  */
 
@@ -27,14 +28,17 @@ export const isWorkEmail = oneOf(`Work email, Work email address, Email (work), 
   User principal name, E-Mail (dienstlich), E-Mail (geschäftlich), E-mail professionnel,
   Courriel professionnel, Correo de trabajo`);
 
-export const isAddress = oneOf(`Address, Addresses, Recipient, Recipients, Invitees, Contact, Contacts,
+export const isVague = oneOf(`Address, Addresses, Recipient, Recipients, Invitees, Contact, Contacts,
   Contact email, Kontakt, Adresse, Adressen, Dirección`);
 
 export const isName = oneOf(`Name, Names, First name, Last name, Full name, Surname, Display name,
   Vorname, Nachname, Nom, Prénom, Nombre, Apellido, Apellidos, Nome, Naam, Namn, Navn`);
 
 export const isHeading = (cell: string): boolean =>
-  !cell.includes('@') && [isEmail, isWorkEmail, isAddress, isName].some((is) => is(cell));
+  !cell.includes('@') && [isEmail, isWorkEmail, isVague, isName].some((is) => is(cell));
 
-/** Address books number a person's spare addresses. A plain "Email 2" may belong to a second person. */
+/**
+ * Whether a column is numbered, as address books do for one person's further addresses: `E-mail 2 Address`.
+ * A plain `Email 2` does not count, because it may belong to a second person.
+ */
 export const isSpare = (cell: string): boolean => /\d/.test(cell) && keyOf(cell) !== 'email';

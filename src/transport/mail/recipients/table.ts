@@ -2,7 +2,7 @@
 
 import { isMailAddress } from '../../../chat/text/mail-addresses.ts';
 import { isSameAddress, notAnAddress, readSeries, type Entry } from './entries.ts';
-import { isAddress, isEmail, isHeading, isName, isSpare, isWorkEmail } from './headings.ts';
+import * as headings from './headings.ts';
 import type { Row } from './rows.ts';
 
 type Entries = readonly { readonly line: number; readonly entry: Entry }[];
@@ -10,16 +10,12 @@ type Entries = readonly { readonly line: number; readonly entry: Entry }[];
 /** Matches `Ann <ann@example.com>`, and a line that begins as `ann@example.com, ` does. */
 const SIGN_OF_SERIES = /<|^[^,;@\t]+@[^,;\t]+[,;] /;
 
-/** Google Contacts puts this before the spare addresses in a cell. */
+/** Google Contacts puts this between a person's addresses in one cell. */
 const GOOGLE_SEPARATOR = ' ::: ';
 
 /** Returns null unless a header says which column to read. */
 export function readWithHeader(rows: readonly Row[]): Entries | null {
-  // The header is the last row with the most headings above the first address. Rows above it are titles.
-  const firstWithAddress = rows.findIndex(({ text }) => text.includes('@'));
-  const top = firstWithAddress === -1 ? rows : rows.slice(0, firstWithAddress);
-  const counts = top.map(({ cells }) => cells.filter(isHeading).length);
-  const header = top[counts.lastIndexOf(Math.max(1, ...counts))];
+  const header = findHeader(rows);
   if (header === undefined) return null;
 
   // Files that were joined repeat the header.
@@ -28,12 +24,13 @@ export function readWithHeader(rows: readonly Row[]): Entries | null {
   const emailColumns = new Set(chooseColumns(header, withAddresses));
   if (emailColumns.size === 0) return null;
 
-  // A line such as `bob@example.com,cy@example.com` below `Name,Email` has two people.
-  const nameColumns = new Set(columnsWhere(header, isName));
+  // An address in a name column counts too. So `bob@example.com,cy@example.com` below `Name,Email` is refused
+  // as two people, and Bob is not silently left out.
+  const nameColumns = new Set(columnsWhere(header, headings.isName));
   const isRecipient = (cell: string, column: number): boolean =>
     emailColumns.has(column) ? cell !== '' : nameColumns.has(column) && isMailAddress(cell);
 
-  const spareColumns = new Set(columnsWhere(header, isSpare));
+  const spareColumns = new Set(columnsWhere(header, headings.isSpare));
   return body.map((row) => {
     const { line, cells, text } = row;
 
@@ -41,23 +38,32 @@ export function readWithHeader(rows: readonly Row[]): Entries | null {
     if (cells.length > header.cells.length && withAddresses.size > 1)
       return { line, entry: { text, problem: 'has more cells than the header' } };
 
-    // A spare address counts only if the columns before it are empty.
+    // A spare column, such as "E-mail 2 Address", counts only if the row has no recipient before it.
     const filled = columnsWhere(row, isRecipient);
     const used = filled.filter((column, index) => index === 0 || !spareColumns.has(column));
     return { line, entry: readPerson(row, used) };
   });
 }
 
-/** The columns with people's own addresses. Empty if the header does not tell. */
+/** The row with the most headings above the first address. In a tie it is the last, as titles come first. */
+function findHeader(rows: readonly Row[]): Row | undefined {
+  const firstWithAddress = rows.findIndex(({ text }) => text.includes('@'));
+  const top = firstWithAddress === -1 ? rows : rows.slice(0, firstWithAddress);
+  const counts = top.map(({ cells }) => cells.filter(headings.isHeading).length);
+  return top[counts.lastIndexOf(Math.max(1, ...counts))];
+}
+
+/** The columns with people's own addresses, and not a manager's, say. Empty if the header does not tell. */
 function chooseColumns(header: Row, withAddresses: ReadonlySet<number>): readonly number[] {
-  const choices = [
-    columnsWhere(header, isEmail),
-    columnsWhere(header, isWorkEmail),
+  const bestFirst = [
+    columnsWhere(header, headings.isEmail),
+    columnsWhere(header, headings.isWorkEmail),
     // A column "Address" may also hold streets.
-    columnsWhere(header, (cell, column) => isAddress(cell) && withAddresses.has(column)),
-    header.cells.some(isName) && withAddresses.size === 1 ? [...withAddresses] : [],
+    columnsWhere(header, (cell, column) => headings.isVague(cell) && withAddresses.has(column)),
+    // In `Name,Login`, only "Name" is known. That is enough if just one column has addresses.
+    header.cells.some(headings.isName) && withAddresses.size === 1 ? [...withAddresses] : [],
   ];
-  return choices.find((columns) => columns.length > 0) ?? [];
+  return bestFirst.find((columns) => columns.length > 0) ?? [];
 }
 
 /** Returns null unless each row has several cells, and only one column has addresses. */
