@@ -1,6 +1,8 @@
 /*
- * Connects `position-states.ts` to the DOM, for a conversation or a thread. The position is measured from the
- * bottom, so `scrollTop` is 0 at the end and negative above it. There, the view follows new lines.
+ * Scrolls the messages of a conversation or a thread, and reports which of them the user has seen. This hook
+ * sends each event to the state machine in `position-states.ts`, and performs the effects that it returns.
+ *
+ * `scrollTop` is measured from the bottom: 0 at the end, and negative above it. At 0, new lines stay in view.
  */
 
 import { useRef, useState } from 'preact/hooks';
@@ -12,7 +14,7 @@ import { useVisibleRows, type VisibleRows } from './visible-rows.ts';
 
 /** Within this distance of the bottom, the view counts as scrolled to the end. */
 export const AT_END_PX = 80;
-/** When the scroll to the divider is repeated. */
+/** When the scroll to the divider "New" is repeated, because Safari may shift the view while it renders. */
 const RESCROLL_DELAYS_MS = [0, 50, 200, 500];
 const HIGHLIGHT_MS = 2_500;
 
@@ -20,12 +22,12 @@ export type Scroller = { readonly current: HTMLElement | null };
 
 export interface ListPosition extends VisibleRows {
   readonly phase: Phase;
-  /** ID of the line to scroll to; null if there is none. The page that renders its row calls `onFound`. */
+  /** ID of the line to scroll to; null if there is none. Call `onFound` once its row is rendered. */
   readonly targetId: number | null;
   /** ID of the linked line that was last scrolled to; null if there was none. */
   readonly reachedId: number | null;
   readonly isAtEnd: boolean;
-  /** Whether `check` reports what is on the screen. */
+  /** Whether `onSeen` is told what is on the screen. It is not while the list waits to jump elsewhere. */
   readonly countsAsSeen: boolean;
   readonly hasScrolled: () => boolean;
   readonly send: (event: PositionEvent) => void;
@@ -43,7 +45,8 @@ export function useListPosition(
   // One object for all renders, so that a timer sees the newest values.
   const { current: latest } = useRef({ position: START, list });
   latest.list = list;
-  const [, render] = useState(START);
+  // This state only triggers a render. The position itself is read from `latest`.
+  const [, rerender] = useState(START);
   const [isAtEnd, setIsAtEnd] = useState(list.linkId === null);
 
   const hasScrolled = (): boolean => latest.position.mover.kind === 'user';
@@ -62,7 +65,8 @@ export function useListPosition(
 
   const perform: Record<Effect, (row?: Element) => void> = {
     skip() {
-      // A thread holds back its read mark. What was seen before the jump is marked now.
+      // A jump follows, and the messages that it skips must not count as seen. A thread collects the seen
+      // ones before it marks them as read, and an empty report makes it mark them now.
       if (list.isThread) report(NOTHING_VISIBLE);
       visibleRows.onJump();
     },
@@ -87,7 +91,7 @@ export function useListPosition(
     end: () => scroller.current?.scrollTo({ top: 0, behavior: 'instant' }),
     render() {
       measure();
-      render(latest.position);
+      rerender(latest.position);
     },
   };
 
@@ -97,7 +101,7 @@ export function useListPosition(
     ...visibleRows,
     phase,
     targetId: phase === 'seeking-unread' ? list.firstUnread : linkId,
-    reachedId: latest.position.reached?.linkId ?? null,
+    reachedId: latest.position.foundIn?.linkId ?? null,
     isAtEnd,
     countsAsSeen: isSeen,
     hasScrolled,

@@ -2,9 +2,11 @@
  * Decides where a list of messages is scrolled to, without touching the DOM. A conversation and a thread both
  * open at a linked message, or else at the first unread one, or else stay at their end. `phaseOf` names the
  * progress, and `step` answers an event with effects, which `list-position.ts` carries out.
+ *
+ * The "divider" is the bar labeled "New" above the first unread message.
  */
 
-/** For this long after the scroll to the divider "New", scroll events are not attributed to the user. */
+/** For this long after the scroll to the divider, scroll events are not attributed to the user. */
 const AUTO_SCROLL_MS = 1_000;
 
 /** The list as it was last rendered. */
@@ -12,8 +14,9 @@ export interface List {
   readonly isThread: boolean;
   /** Whether `firstUnread` is known. */
   readonly isLoaded: boolean;
-  /** The message below the divider "New"; 0 if there is none. */
+  /** The message below the divider; 0 if there is none. */
   readonly firstUnread: number;
+  /** The newest line. */
   readonly lastId: number;
   /** A new object for each navigation to the list, so that the same link can be followed twice. */
   readonly visit: object;
@@ -23,35 +26,37 @@ export interface List {
   readonly shouldFocusComposer?: true | undefined;
 }
 
-/**
- * Who has moved the view. The page holds it at the divider until the user takes over, which is final.
- * `sinceMs` and `lastId` are from when the page moved it, and `dividerTop` is from the last scroll event.
- */
+/** Who has moved the view. Once it is the user, it stays the user. */
 type Mover =
   | { readonly kind: 'nobody' | 'user' }
+  /**
+   * This code has scrolled to the divider at `sinceMs`, when the newest line was `lastId`. `dividerTop` is
+   * the divider's place on the screen at the last scroll event.
+   */
   | { readonly kind: 'page'; readonly sinceMs: number; readonly lastId: number; readonly dividerTop: number };
 
 export interface Position {
   readonly mover: Mover;
-  /** Whether a conversation is past its chance to go to the first unread message. */
+  /** Whether a conversation has loaded, and has made its jump to the first unread message or needed none. */
   readonly hasOpened: boolean;
-  /** The list when it last reached the message that it sought. */
-  readonly reached: List | null;
+  /** The list as it was when a linked or first unread message was last found; null before that. */
+  readonly foundIn: List | null;
 }
 
-export const START: Position = { mover: { kind: 'nobody' }, hasOpened: false, reached: null };
+export const START: Position = { mover: { kind: 'nobody' }, hasOpened: false, foundIn: null };
 
 export type Phase = 'loading' | 'seeking-link' | 'seeking-unread' | 'positioned';
 
 /** Returns what the list is doing now. A link comes first, because it needs no unread counts. */
-export function phaseOf({ mover, hasOpened, reached }: Position, list: List): Phase {
-  const isReached = reached?.visit === list.visit;
-  if (list.linkId !== null && !isReached) return 'seeking-link';
+export function phaseOf({ mover, hasOpened, foundIn }: Position, list: List): Phase {
+  const isFoundInThisVisit = foundIn?.visit === list.visit;
+  if (list.linkId !== null && !isFoundInThisVisit) return 'seeking-link';
   if (!list.isLoaded) return 'loading';
-  if (isReached || list.firstUnread === 0 || list.shouldFocusComposer) return 'positioned';
+  if (isFoundInThisVisit || list.firstUnread === 0 || list.shouldFocusComposer) return 'positioned';
 
-  // A conversation has one chance to go to its first unread message. A thread has it until the view moves.
-  const isOpening = list.isThread ? reached === null && mover.kind !== 'user' : !hasOpened;
+  // A conversation jumps to its first unread message only as it opens, and not to one that arrives later.
+  // A thread jumps unless it has jumped to a message before, or the user has scrolled.
+  const isOpening = list.isThread ? foundIn === null && mover.kind !== 'user' : !hasOpened;
   return isOpening ? 'seeking-unread' : 'positioned';
 }
 
@@ -65,8 +70,8 @@ export function countsAsSeen(position: Position, list: List): boolean {
 }
 
 export type PositionEvent =
-  | 'changed' // A conversation has other lines.
-  | 'missed' // A conversation has other lines, some are unread, and the user is away.
+  | 'changed' // A conversation's lines or its divider have changed.
+  | 'missed' // Like `changed`, but the user is away and has unread messages.
   | 'found' // The row that the list seeks has been rendered.
   | 'input' // The user has used the wheel, a pointer or a key in the list.
   | 'scroll' // The view has moved, for whatever reason.
@@ -95,6 +100,7 @@ export function step(
   const { mover } = position;
   const isSeekingUnread = phaseOf(position, list) === 'seeking-unread';
 
+  // The next position, if the user or this code moves the view now.
   const movedBy = (next: Mover): Position =>
     mover.kind === 'user' ? position : { ...position, mover: next };
   const byUser = movedBy({ kind: 'user' });
@@ -110,17 +116,18 @@ export function step(
       return event === 'missed' ? [position, 'divider', 'render'] : [position, 'render'];
 
     case 'found':
-      if (isSeekingUnread) return [{ ...byPage, reached: list, hasOpened: true }, 'skip', 'hold', 'render'];
+      if (isSeekingUnread) return [{ ...byPage, foundIn: list, hasOpened: true }, 'skip', 'hold', 'render'];
 
       // A link to a thread's first unread reply also shows the divider above it.
       if (list.isThread && list.linkId === list.firstUnread)
-        return [{ ...byPage, reached: list }, 'skip', 'highlight', 'hold', 'render'];
-      return [{ ...position, reached: list }, 'skip', 'highlight', 'render'];
+        return [{ ...byPage, foundIn: list }, 'skip', 'highlight', 'hold', 'render'];
+      return [{ ...position, foundIn: list }, 'skip', 'highlight', 'render'];
 
     case 'input':
       return [byUser];
 
-    // A screen reader can scroll without any input in the list. A conversation's read mark needs to know.
+    // A screen reader scrolls without any `input`. In a conversation, that must still count as the user's
+    // scrolling, or the messages on the way would not be marked as read.
     case 'scroll': {
       if (mover.kind !== 'page' || list.isThread) return [position];
 

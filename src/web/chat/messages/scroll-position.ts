@@ -61,18 +61,20 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
     if (isAtBottom && seen !== NOTHING_VISIBLE)
       return onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
 
-    // Elsewhere, none counts until the user scrolls, so that reopening shows the same position.
+    // Elsewhere, none counts until the user scrolls, so that reopening shows the same position. The seen
+    // range begins at the ID `from`, so Infinity empties it.
     onSeen(hasScrolled ? seen : { ...seen, from: Infinity });
   });
   const { phase, send } = position;
   const isAtNewest = position.isAtEnd && !isExcerpt;
 
+  // Reports the visible messages to `onSeen` whenever they, or whether they count, may have changed.
   useEffect(position.check, [position.countsAsSeen, phase === 'seeking-link', isAtNewest, onSeen]);
   useEffect(position.checkSoon, [pages, older]);
 
   useLayoutEffect(() => {
-    // The divider of an earlier absence stands above messages that have been read since.
     const isAway = document.visibilityState === 'hidden' || isIdle();
+    // `firstUnread` places the divider "New", and stays after its message is read. Then nothing was missed.
     send(isAway && firstUnread > lastReadId(conversation, me) ? 'missed' : 'changed');
   }, [isKnown, phase === 'seeking-unread', firstUnread, pages]);
   useScrollToOwnMessage(scroller, waiting.length, () => send('to-end'));
@@ -87,7 +89,7 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
       // In Safari, pages rendered on the way would interrupt a long smooth scroll.
       if (isExcerpt || distanceFromEnd(scroller) > MAX_SMOOTH_PX) return send('to-end');
 
-      // Rows that are drawn on the way would move the end.
+      // A spacer stands in for rows that are not drawn yet. Drawing them on the way would move the end.
       const isSmooth = scroller.current !== null && !hasSpacerBelow(scroller.current);
       position.markScrolled();
       scroller.current?.scrollTo({ top: 0, behavior: isSmooth ? 'smooth' : 'instant' });
@@ -112,8 +114,9 @@ function hasSkippedUnread(
 }
 
 /**
- * Scrolls to the user's own new message, unless it was written in the thread panel. Another message may be
- * confirmed in the same render, which leaves the count as it is, so the composer's event counts too.
+ * Scrolls to the user's own new message, unless it was written in the thread panel. There are two signs of
+ * one: the composer fires `SENT_EVENT`, or the number of unconfirmed messages rises. The number alone can
+ * miss a message, because an earlier one may be confirmed in the same render.
  */
 function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, scrollToEnd: () => void): void {
   const [sentCount, setSentCount] = useState(0);

@@ -1,4 +1,7 @@
-/* The scroll position of a thread, and what the user has seen there. `position-states.ts` has the rules. */
+/*
+ * The scroll position of a thread, and what the user has seen there. `position-states.ts` has the rules.
+ * Activity is the user's list of mentions and replies. It also knows which replies of a thread are unread.
+ */
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { mayPreview } from '../model/membership.ts';
@@ -12,8 +15,9 @@ import type { List } from './position-states.ts';
 import type { Thread, ThreadProps } from './thread-lines.ts';
 
 interface PositionInputs extends ThreadProps {
+  /** Why the thread was opened: to show a linked reply, or to write one. */
   readonly purpose: ThreadPurpose;
-  /** The room's read mark when the user opened the room. */
+  /** The ID of the room's last read line when the user opened the room. */
   readonly readAtOpening: number;
 }
 
@@ -40,11 +44,11 @@ export function useThreadPosition(
     [lines, readAtOpening, state.activity, state.conversations],
   );
 
-  // The divider stays where it was when the thread and Activity were loaded.
+  // `oldestUnread` moves on as the user reads. `firstUnread` keeps its value from the moment of loading.
   const isLoaded = useIsActivityLoaded(inputs) && thread.isLoaded;
   const firstUnread = useMemo(() => (isLoaded ? oldestUnread : 0), [isLoaded]);
 
-  // A link waits for the whole thread. Its reply has no row if it was deleted.
+  // A link is followed only once the thread is loaded, and only if its reply has not been deleted.
   const linked = lines.find((line) => isLoaded && line.id === purpose.replyId && isMessage(line));
   const list: List = {
     isThread: true,
@@ -59,13 +63,15 @@ export function useThreadPosition(
   const position = useListPosition(scroller, list, onSeen);
   const { send } = position;
 
-  // The first check comes at once, so that the range begins here even if the user scrolls on quickly.
+  // `check` reports the visible lines to `onSeen`. It runs at once, so that the first screenful counts even
+  // if the user scrolls on quickly. It runs again when the lines change, or the user returns to the tab.
   useLayoutEffect(position.check, [position.countsAsSeen]);
   useEffect(() => {
     position.checkSoon();
     return returns.listen(position.checkSoon);
   }, [lines, state.activity?.lines]);
 
+  // The oldest line that the user has scrolled through; Infinity if there is none yet.
   const seenFrom = position.from ?? Infinity;
   return {
     ...position,
@@ -91,8 +97,11 @@ function useIsActivityLoaded({ state, session }: PositionInputs): boolean {
   return isActivityLoaded;
 }
 
+/** The IDs of lines that the user has scrolled through, and the function that marks them as read. */
+type UnmarkedRange = { readonly from: number; readonly last: number; readonly mark: () => void };
+
 /**
- * Returns the function that takes the visible lines. They are marked as read when the user reaches the last
+ * Returns a function that collects the visible lines. They are marked as read when the user reaches the last
  * one, or leaves, so that scrolling through a long thread takes one command. They stay unread in the room,
  * which has its own read mark.
  */
@@ -100,14 +109,11 @@ function useThreadReading(
   { conversation, state, session, readAtOpening }: PositionInputs,
   { lines }: Thread,
 ): (visible: VisibleRange) => void {
-  /** Marks what the user has scrolled through; null if that is done. */
-  const held = useRef<{ readonly from: number; readonly last: number; readonly mark: () => void } | null>(
-    null,
-  );
+  const unmarked = useRef<UnmarkedRange | null>(null);
   const flush = (): void => {
-    const before = held.current;
-    held.current = null;
-    before?.mark();
+    const range = unmarked.current;
+    unmarked.current = null;
+    range?.mark();
   };
 
   useEffect(() => {
@@ -120,12 +126,14 @@ function useThreadReading(
   }, []);
 
   return ({ from, last: lastVisible }) => {
+    // Nothing more is read if the user is away, no line is visible, or the user has not joined the room.
     if (!isUserWatching() || from > lastVisible || mayPreview(state, conversation.name)) return flush();
 
-    // New lines can push rows out, which begins a new range. Scrolling back up shortens none.
-    if (from > (held.current?.from ?? from)) flush();
-    const last = Math.max(lastVisible, held.current?.last ?? 0);
-    held.current = {
+    // `from` rises when new lines push rows off the screen. That ends the old range, so it is marked.
+    // Within a range, `last` never falls, even if the user scrolls back up.
+    if (from > (unmarked.current?.from ?? from)) flush();
+    const last = Math.max(lastVisible, unmarked.current?.last ?? 0);
+    unmarked.current = {
       from,
       last,
       mark: () => session.activity.markThreadRead({ lines, readAtOpening }, { from, last }),
