@@ -15,7 +15,7 @@ import { FLAG, isText, type LineHead } from './messages/message-codec.ts';
 /** The offsets of an entry's cells. Entries are sorted by parent, and then by ID. */
 const PARENT = 0;
 const ID = 1;
-/** This cell holds the account's index plus one, because an imported author without an account has 0. */
+/** Holds the account's index plus one, or `NO_AUTHOR`. Index 0 is taken by imported authors. */
 const AUTHOR = 2;
 const CELLS = 3;
 const NO_AUTHOR = 0;
@@ -31,15 +31,14 @@ const SEARCH_UNITS = 10;
 
 type ReplyHead = Pick<LineHead, 'kind' | 'sender' | 'about' | 'flags'>;
 
-/** A stored reply. */
 export interface Reply {
   readonly parent: MessageId;
   readonly id: MessageId;
-  /** Null if it does not count as a message, because it was deleted or is another one's further file. */
+  /** Null if the reply is deleted, or is only the second or a later file of a message. */
   readonly author: AccountIndex | null;
 }
 
-/** An edit has an `about` too. A deleted reply stays one, because others may have replied to it. */
+/** An edit also has an `about`, but is no reply. A deleted reply counts, as it may have replies itself. */
 const isReply = ({ kind, about }: ReplyHead): boolean =>
   about !== NO_MESSAGE && (isText(kind) || kind === 'deleted');
 
@@ -88,9 +87,8 @@ export class ReplyIndex {
   }
 
   /**
-   * Yields the direct and indirect replies to a message, oldest first. The index may change between two of
-   * them. A reply that is added to a message which was already visited would be missed, so the walk ends at
-   * `upTo`, the newest ID at its start.
+   * Yields the direct and indirect replies to a message, oldest first. The walk would miss some of the
+   * replies that arrive while it pauses. So pass the newest ID at its start as `upTo`, where it ends.
    */
   *below(message: MessageId, upTo: MessageId): Generator<Reply, undefined> {
     // For each visited message, the heap has its oldest reply that was not visited yet.

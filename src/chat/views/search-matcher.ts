@@ -18,7 +18,6 @@ import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 /** Parsing this many characters for links counts as one unit of work. */
 const PARSED_PER_UNIT = 4;
 
-/** Checks messages against the words and filters of a search. */
 export class Matcher {
   readonly #reader: MessageReader;
   /** What a match must contain, the longest word first. A file appears in a text as the word `HAS_FILE`. */
@@ -26,8 +25,8 @@ export class Matcher {
   /** The names after `from:`. If there are any, one of them must be the author's. */
   readonly #from: readonly string[];
   /**
-   * The names after `from:` that no known account has. Only these match an author whose account is gone.
-   * The user may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
+   * The names after `from:` for which the user knows no account, such as `ann` after she was deleted. These
+   * match messages whose author's account is gone, and messages that contain the literal text `from:ann`.
    */
   readonly #unknownNames: readonly string[];
   readonly #needsLink: boolean;
@@ -57,9 +56,8 @@ export class Matcher {
   }
 
   /**
-   * Returns the result for the message that a loaded line belongs to, if it matches. A message with several
-   * files is one result, and its words may be in different lines. The result is its first line with the
-   * longest word, so no cursor between its lines can repeat it.
+   * Checks the whole message that this loaded line belongs to. If it matches, returns its first line with the
+   * longest word. Any of its lines gives that same result, so the message cannot appear on two pages.
    */
   *match(id: MessageId): Pausing<Line | null> {
     const reader = this.#reader;

@@ -2,12 +2,13 @@
  * Searches messages, by descending ID (`search`) or by descending time (`find`).
  *
  * Messages are stored in blocks called slabs, and each slab knows the range of its IDs and times. A search
- * takes the slab with the newest line first, and has the `Matcher` check its candidates. Ranges overlap, so a
- * match is "settled" in its place only once it is above the "frontier", the newest line of the slabs left.
+ * takes the slab with the newest line first, and has the `Matcher` check its candidates. Ranges overlap, so
+ * a later slab may still hold a newer match. The "frontier" is the highest ID or time that the remaining
+ * slabs can match. Only the matches above it are certain to be the newest.
  *
- * A page ends when it is full, or when its slabs have cost too much. That cost does not depend on what any
- * text says, so neither does the cursor. A line's time and ID never change, so no page skips or repeats a
- * match, whatever is written, imported or removed between them.
+ * A page ends when it is full, or when the slabs that it has scanned exceed a budget. That depends on their
+ * sizes, so the cursor reveals nothing about hidden texts. A line's time and ID never change, so no page
+ * skips or repeats a match, whatever is written, imported or removed between two pages.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
@@ -59,8 +60,8 @@ export interface TimeSearchPage {
 }
 
 /**
- * The lines of a message with files are at most this far apart, in IDs and in milliseconds. A candidate may
- * be one of them, and the result another.
+ * The lines of a message with files are at most this far apart, in IDs and in milliseconds. The scan may find
+ * one of them while the `Matcher` returns another, so the bounds in this file have this margin.
  */
 const SPREAD = MAX_CARRIED_FILES;
 /** Scanning a slab costs more than reading this many lines. */
@@ -190,7 +191,7 @@ class Scan {
       if (this.#possibleCursors.length > MAX_CURSOR_TRIES) this.#possibleCursors.shift();
 
       yield* this.#checkCandidates(yield* search.candidatesIn(slab));
-      // After an import, many slabs span the cursor's time. They bring no progress, so they cost nothing.
+      // Slabs that span the cursor's time are not charged. An import leaves many, and each page rescans them.
       if (this.#isBeforeCursor(slab.range.highest)) cost += slab.cost;
     }
     return null;
@@ -260,20 +261,20 @@ class Scan {
   }
 
   /**
-   * The page if the scan stops at this frontier. The cursor must be a line that the reader sees, because it
-   * shows that line's time. Null while the scan has seen only hidden lines, so that it continues.
+   * Ends the page early, with the matches above the frontier. A cursor reveals its line's time, so it must be
+   * a line that the user may read. Returns null if there is no such line yet, and the scan then continues.
    */
   *#pageAbove(frontier: number): Pausing<TimeSearchPage | null> {
     const reader = this.#reader;
-    const isSettled = (line: Line): boolean => this.#keyOf(line) > frontier;
-    const found = this.#matches.filter(isSettled);
+    const isAboveFrontier = (line: Line): boolean => this.#keyOf(line) > frontier;
+    const found = this.#matches.filter(isAboveFrontier);
 
-    // The oldest settled line makes the best cursor, because the next page then repeats the least work.
+    // The oldest such line makes the best cursor, because the next page then repeats the least work.
     let next = found.at(-1) ?? null;
     for (const id of this.#possibleCursors) {
       while (reader.turn.isOver()) yield;
       const line = yield* readWithoutBlocking(reader.state, () => reader.line(id));
-      const isPossible = line !== null && isSettled(line) && this.#isBeforeCursor(line);
+      const isPossible = line !== null && isAboveFrontier(line) && this.#isBeforeCursor(line);
       if (isPossible && (next === null || this.#isOlder(line, next))) next = line;
     }
     return next && { found, next };

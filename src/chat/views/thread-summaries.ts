@@ -35,8 +35,8 @@ export interface ThreadSummary {
   /** The authors of the latest replies, the most recent last. A `~` marks one without an account. */
   readonly repliers: readonly string[];
   /**
-   * The last reply, if it is another user's, and appears only in its thread (a "comment"). The account's own
-   * reply does not count as the last if it was "crossed": sent without having seen the lines before it.
+   * The last reply, if another user posted it only to the thread (a "comment"); otherwise `NO_MESSAGE`. This
+   * ignores the account's own "crossed" replies, which it sent without having seen the lines before them.
    */
   readonly lastComment: MessageIdOrNone;
 }
@@ -91,7 +91,7 @@ function* summaryOf(
   const { state, turn } = reader;
   if (state.replies.firstTo(id) === undefined) return null;
 
-  // The replies to a reply are counted in the thread of its parent.
+  // A message that is itself a reply begins no thread. Its replies count in its parent's thread.
   yield* reader.load([id]);
   if (reader.head(id)?.about !== NO_MESSAGE) return null;
 

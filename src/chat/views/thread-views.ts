@@ -27,7 +27,7 @@ export interface Thread {
 
 /**
  * Returns null if the account does not see the thread's first message. A page ends when it has enough lines,
- * or has skipped too many hidden replies. A thread continues through those, so its shape is not secret.
+ * or has skipped too many hidden replies. The cursor may be a hidden reply's ID, which is not a secret.
  */
 export function* threadOf(
   reader: MessageReader,
@@ -66,7 +66,7 @@ export function* threadOf(
   return pageUpTo(cursor);
 }
 
-/** Takes the IDs of the next replies above `after`. The walk passes the earlier ones, which lead to them. */
+/** Takes the next `max` IDs above `after`. The walk always starts at the first reply, so it skips some. */
 function* takeAfter(
   { turn }: MessageReader,
   replies: Iterator<Reply, undefined>,

@@ -46,18 +46,18 @@ const NO_HIT = 2 ** 30 - 1;
 /** Only this much of a word is looked up in a filter. That is selective enough. */
 const MAX_PROBED_CHARACTERS = 32;
 
-/** The labels in a filter, which say that an author or a conversation has a text with this mark. */
+/** Labels for a slab's filter. `@ann` says that Ann has a text in the slab, and a mark narrows that down. */
 const byAuthor = (name: string, mark: string): string => `${mark}@${name}`;
 const inConversation = (index: ConversationIndex, mark: string): string => `${mark}#${index}`;
 
 /**
- * A message with several files is stored as several lines, its "parts". Returns false if this line is a whole
- * message. Only a plain `text` without a file certainly is. In another kind, an edit may have removed a file.
+ * Whether the line may be one "part" of a message with several files, which is stored as several lines. A
+ * plain `text` without a file is not. Any other kind may be, because an edit may have removed its file.
  */
 export const mayBePart = (kind: LineKind, searchable: string): boolean =>
   kind !== 'text' || searchable.includes(HAS_FILE);
 
-/** Builds the search texts from the records of a slab. They have a buffer of their own. */
+/** Builds the search texts from the records of a slab. The result shares its buffer with nothing else. */
 export function searchTextsOf(slab: Uint8Array): Uint8Array<ArrayBuffer> {
   const rows = [...rowsOf(slab)];
   const textBytes = rows.reduce((sum, { text }) => sum + Buffer.byteLength(text), 0);
@@ -158,8 +158,8 @@ export interface Clue {
 }
 
 /**
- * Looks for a clue in filters and search texts. The lines of a message may be in different slabs, so only the
- * clue's first word rules out a slab, or a line that may be a part.
+ * Looks for a clue in filters and search texts. A message's words may be spread over several lines, and even
+ * slabs. So a slab, or a line that may be a part, needs to contain only the clue's first word.
  */
 export class Probe {
   readonly #needles: readonly Buffer[];

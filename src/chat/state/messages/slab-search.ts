@@ -3,8 +3,8 @@
  * them one slab (block of stored messages) at a time, and checks each. In a slab with search texts
  * (`search-texts.ts`), a `Probe` finds them. In any other, all texts are candidates.
  *
- * A search yields to other work whenever its `turn` is over. An edit or a compaction may then move a message,
- * which `index.moves` counts. The search still finds it, because it keeps the slabs that it began with.
+ * A search pauses whenever its `turn` is over. Meanwhile, an edit or a compaction may move a message to
+ * another slab. The search still finds its old copy, because it keeps the slabs that it began with.
  */
 
 import { PendingReads, type Pausing } from '../../../base/cold-store.ts';
@@ -17,7 +17,7 @@ import type { MessageIndex } from './message-index.ts';
 import { newSlabRecord, type MessageSlab, type SearchTexts, type SlabRange } from './message-slab.ts';
 import { Probe, type Candidate, type Clue } from './search-texts.ts';
 
-/** A slab without search texts takes about this many times as long. */
+/** Searching a slab takes about this many times as long if it has no search texts. */
 const UNPREPARED_COST = 20;
 /** The search texts are scanned for at most this many words. The caller checks all. */
 const MAX_WORDS = 4;
@@ -50,7 +50,7 @@ export function* beginSearch(index: MessageIndex, heap: MessageHeap, query: Slab
     listed.push(slab);
   }
 
-  // A message that has moved during a pause may be in none of these slabs, so list them anew, at once.
+  // If a message moved during a pause, the list may lack its slab. Then copy the list again, without pausing.
   const slabs = index.moves === moves ? listed : heap.freeze();
 
   // Each slab's Bloom filter also has the words of texts that the user may not read, so a search's duration
@@ -108,7 +108,7 @@ export class SlabSearch {
     }
   }
 
-  /** The wanted texts of a slab that may have a clue. One that has several is listed for each. */
+  /** The slab's candidates that pass `isWanted`. A text that fits two clues is listed twice. */
   *candidatesIn({ number }: SearchedSlab): Pausing<readonly Candidate[]> {
     const slab = this.#slabs[number];
     if (slab === undefined) return [];
@@ -144,7 +144,7 @@ export class SlabSearch {
     const bytes = yield* resultOf<Uint8Array>((done) => searchTexts.readAll(done, this.#readBuffer));
     if (bytes !== undefined) return bytes;
 
-    // The unfinished read still writes to the buffer, so that cannot be reused.
+    // The search was resumed before the read finished. That read still writes to the buffer, so drop it.
     this.#readBuffer = undefined;
     return searchTexts.readAllSync();
   }
