@@ -12,7 +12,7 @@ import type { ChatState } from './chat-state.ts';
 
 const alarmFault = word('down', 'disk', 'backup', 'renewal');
 
-/** What the leader has seen. `unknown` is neither faulty nor well, and `removed` is about the node. */
+/** The leader's judgment. `unknown`: it cannot tell. `removed`: the node is no longer a member. */
 const alarmVerdict = word('faulty', 'well', 'unknown', 'removed');
 
 /** `text` is what administrators read if this finding raises or ends the alarm. */
@@ -72,11 +72,13 @@ export const alarmRecipients = ({ people }: ChatState): readonly AccountIndex[] 
     .map((it) => it.account)
     .sort((a, b) => a - b);
 
-/** Whether the finding changes anything. A healthy cluster, or a lasting fault, needs no command. */
+/** Whether the finding needs a command. A healthy cluster needs none, nor does a fault that all know of. */
 export function isNews(state: ChatState, finding: Finding): boolean {
   const { verdict } = finding;
   const known = state.alarms.get(alarmKey(finding));
   if (known === undefined) return verdict === 'faulty';
+
+  // Even a repeated `well` is news, because it adds to the time after which the alarm ends.
   if (verdict !== known.verdict || verdict === 'well') return true;
 
   const hasUntold = alarmRecipients(state).some((it) => !known.told.includes(it));

@@ -2,8 +2,8 @@
  * The invitation whose link `conclave init` prints. `node/default-changes.ts` creates it, and the leader
  * makes its user an administrator (`transport/first-administrator.ts`).
  *
- * Only the audit log records who used it, and whether they got the role. That log drops its oldest actions
- * first. So while it has the invitation's entry, it has the later grant too, and no grant is repeated.
+ * Only the audit log records who used it, and whether they got the role. The log drops its oldest actions
+ * first, so it forgets the invitation before it forgets the grant. The role is thus never granted twice.
  */
 
 import type { ChatState } from './chat-state.ts';
@@ -15,19 +15,19 @@ export const FIRST_INVITATION = {
   note: 'printed by conclave init, for the first administrator',
 } as const;
 
-/** Release 1.2 promised no role with its link, so that one's user gets none. */
+/** The note of the invitation that release 1.2 printed. Its user does not become an administrator. */
 const NOTE_WITHOUT_ROLE = 'printed by conclave init';
 
 /** The audit log's name for the sender of a new chat's settings, and of its first grant. */
 export const FIRST_START = 'first start';
 
 /**
- * Single sign-on needs no invitation, so a node uses this one up by revoking it. The audit entry then has the
- * account's name with this suffix, as in `by: 'ann, sign-on'`. No real name can contain the suffix.
+ * A sign-up by single sign-on consumes no invitation, so the node revokes this one instead. The audit entry
+ * names the new account with this suffix, as in `by: 'ann, sign-on'`. No real name can contain the suffix.
  */
 export const SIGN_ON_SUFFIX = ', sign-on';
 
-/** After one of these, the role of an account is an operator's decision. */
+/** If one of these actions on the account follows its sign-up, the leader leaves its role alone. */
 const DECISIONS: readonly AuditKind[] = ['grant-admin', 'revoke-admin', 'ban', 'make-guest'];
 
 /** An operator's invitation has the inviter 0. */

@@ -41,8 +41,8 @@ export function knows(state: ChatState, account: AccountIndex, other: AccountInd
 }
 
 /**
- * Whether these are two guests without a common room. Their direct and group conversations do not count,
- * because no moderator can end those. They still read what they wrote there, but cannot write to each other.
+ * Whether these are two guests without a common room. Such guests cannot write to each other, but can still
+ * read their old messages. A direct or group conversation is no common room, as no moderator can end it.
  */
 export function areSeparated(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
   if (state.rules < VERSION_WITH.separatedGuests || account === other) return false;
@@ -64,12 +64,12 @@ export function readsOnlySinceJoin(
   if (room.groupAccounts === null || state.rules < VERSION_WITH.separatedGuests) return false;
   if (!isGuest(state, account)) return false;
 
-  // A guest whom an import added, and who has never left, is exempt. A real join has a line of its own, but
-  // theirs follows an imported line, and those are below `room.shownFrom`.
+  // A guest who came with an import, and never left, may read everything. The line at `since` tells which
+  // case this is. Imported lines are below `room.shownFrom`, and the line of a join in this chat is not.
   const [lastLine] = state.conversations.lines.of(room.index).before(since + 1, 1);
   if (lastLine !== undefined && lastLine >= room.shownFrom) return true;
 
-  // A later import raises `shownFrom` above real joins too, so it first sets their `readsFrom` to `since`.
+  // A later import moves `shownFrom` past such a join. It first marks the guest with `readsFrom = since`.
   return readsFrom === since;
 }
 
@@ -131,7 +131,6 @@ export function guestsWithEntryIn(state: ChatState, room: Readonly<Room>): reado
   return candidates.filter((it) => isGuest(state, it) && room.memberships.has(it));
 }
 
-/** How many members of the room are guests. */
 export const guestCountIn = (state: ChatState, room: Readonly<Room>): number =>
   guestsWithEntryIn(state, room).filter((it) => memberOf(room, it) !== null).length;
 

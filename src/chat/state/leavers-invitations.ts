@@ -19,7 +19,7 @@ const NOT_RECORDED = 0;
 export function revokeKnownInvitations(state: ChatState, user: AccountIndex, room?: ConversationIndex): void {
   if (state.rules < VERSION_WITH.leaversInvitations) return;
 
-  // Most accounts that are deleted in numbers, such as IRC's temporary ones, need no search.
+  // Skip the search if no invitation can match, as for the many temporary accounts that IRC deletes.
   const person = state.people.personOf(user);
   if (person.usedInvitation === NOT_RECORDED && person.mail === '') return;
 
@@ -46,7 +46,7 @@ export function invitationsUsedByLeavers(state: ChatState): readonly number[] {
 export function migrateUsedInvitations(state: ChatState): void {
   const { auditLog, invitations, persons } = state.people;
 
-  // Version 8 recorded a sign-up only in the audit log. Of several under one name, the last is the account's.
+  // Version 8 recorded sign-ups only in the audit log. A name may have been reused, so the newest one wins.
   for (const entry of auditLog.ascending().toReversed()) {
     const person = entry.isSignUp === true ? personOfSignUp(state, entry) : undefined;
     if (person?.usedInvitation === NOT_RECORDED)
@@ -67,7 +67,7 @@ export function personOfSignUp(state: ChatState, { by, atMs }: AuditEntry): Pers
   const account = accountWithId(state, idOfName(by));
   const person = account && state.people.personOf(account.index);
 
-  // A newer account with the same name is another one.
+  // An account that was created after the sign-up has only reused the name.
   return person !== undefined && person.createdMs <= atMs ? person : undefined;
 }
 

@@ -1,9 +1,9 @@
 /*
- * The names of deleted accounts and rooms, from version 13 of the rules on. A client may still hold an unsent
- * message for such a name, which would reach the name's next owner. So only an operator can reuse it at once.
+ * Reserves the names of deleted accounts and rooms, from version 13 of the rules on. Otherwise a client's
+ * unsent message for such a name could reach the name's next owner. Only an operator can reuse it at once.
  *
- * A name is reserved only if a password protected it. Otherwise anybody could have taken over the account, or
- * the room through its last member. So IRC's temporary accounts and their channels reserve nothing.
+ * A name is reserved only if its account, or the user who gave up the room's name, had a password. Otherwise
+ * anybody could have logged in as that user anyway. So IRC's temporary accounts and channels reserve nothing.
  *
  * Reservations last by cluster time, so no wall clock can end one. None is ever dropped to make space.
  */
@@ -63,8 +63,8 @@ export class ReservedNames {
   }
 
   /**
-   * Whether this user may reserve one more name of a room. Each user's quota is 5,000 in an empty table,
-   * and 1,250 in a half-full one. So a user who floods the table stops early, and leaves space for others.
+   * Whether this user may reserve one more room name. The quota shrinks with the square of the free space,
+   * from 5,000 in an empty table to 1,250 in a half-full one. So one user cannot fill the table.
    */
   hasSpaceForRoomOf(holder: AccountIndex): boolean {
     const left = MAX_RESERVED_ROOMS - this.count('room');

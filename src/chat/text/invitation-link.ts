@@ -28,7 +28,7 @@ export function invitationUrl(
 ): string {
   const guest = guestRoom.replace(/^#/, '');
 
-  // Mail programs leave a period at the end out of a link, and a name may end in one. So the address is last.
+  // Mail programs cut a final period off a link. A name may end in a period, so the address comes last.
   const fields = Object.entries({ invitation: code, guest, by, mail }).filter(([, value]) => value !== '');
   return `${site}/#${new URLSearchParams(fields).toString()}`;
 }
@@ -48,9 +48,9 @@ export function readInvitationLink(hash: string): InvitationLink | null {
 }
 
 /**
- * A browser tab begins a single sign-on with a random code, and gives that to a node afterward. If the tab
- * has opened an invitation, the code is `RANDOM.INVITATION`, so that the node can use the invitation up. Only
- * the code's hash enters a URL. An older node takes the whole text as the random code.
+ * The secret code with which a browser tab begins a single sign-on, and which it gives to a node afterward.
+ * If the tab has opened an invitation, the code is `RANDOM.INVITATION`, so that the node can mark it as used.
+ * Only the code's hash enters a URL. An older node treats the whole text as random.
  */
 export const signOnCodeWith = (random: string, link: InvitationLink | null): string =>
   link === null ? random : `${random}.${link.code}`;

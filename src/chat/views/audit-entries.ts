@@ -1,7 +1,7 @@
 /*
- * Decodes audit entries for display. The kinds of entries are fixed by released rules, so newer actions are
- * stored as an older kind. A flag tells them apart, or a suffix after the operator's name, which no real name
- * can contain. For example, a backup or a change of limits is stored as an invitation with no uses:
+ * Decodes audit entries for display. Released rules cannot store new kinds of entries, so a newer action is
+ * stored as an older kind. It is marked with a flag, or with a suffix that no real operator's name can have.
+ * For example, a backup or a change of limits is stored as an invitation with no uses:
  *
  *     stored:  by "ann, limits"   what "invite"   note "no invitation: CHANGES"
  *     shown:   by "ann"           what "limits"   note "CHANGES"
@@ -48,7 +48,7 @@ export function shownAuditEntry(
   if (newUser !== null) return { ...entry, by: newUser, what: 'sign-up' };
 
   if (entry.what === 'settings' && entry.by.endsWith(LINKS_SUFFIX)) {
-    // The note lists settings as `name=value`. The first name has the recipients: `to ann, ben= …`.
+    // The recipients are stored as the name of a made-up setting, so the note begins with `to ann, ben=`.
     const subject = entry.note.slice('to '.length, entry.note.indexOf('='));
     return {
       ...entry,

@@ -36,7 +36,7 @@ export function reportSwitch(answers: readonly NodeAnswer[]): SwitchReport {
   // A cluster with nodes that are too old is upgraded in other steps, and switches without waiting.
   if (answers.some((answer) => answer.kind === 'down' && answer.isTooOld === true)) return noSwitch;
 
-  // The leader decides, so its view counts. If it reports none, another member stands in for it.
+  // Use the leader's report, because the leader decides the switch. Without one, use another member's.
   const members = membersOf(answers).map(({ id }) => id);
   const caughtUp = up.filter(hasCaughtUp);
   const reporting = caughtUp.filter(({ node, rulesSwitch }) => members.includes(node) && rulesSwitch);
@@ -67,7 +67,7 @@ export function reportSwitch(answers: readonly NodeAnswer[]): SwitchReport {
 /** A node has no `incarnation` until its start is in the log. Before that, its version may be stale. */
 const hasCaughtUp = ({ incarnation, isStarting }: NodeStatus): boolean => incarnation !== null && !isStarting;
 
-/** The newest version that a node supports, and its wait for it. Release 1.2.0 has no `rulesSwitch`. */
+/** A node's newest version, and the time until it allows a switch. Release 1.2.0 has no `rulesSwitch`. */
 const releaseOf = ({ rulesSwitch, versions }: NodeStatus): { version: number; waitMs: number } =>
   rulesSwitch ?? { version: versions.highestReadable, waitMs: 0 };
 

@@ -25,13 +25,13 @@ import { VERSION_WITH } from '../../version-table.ts';
 
 /** Only a node that is down gets this time to return. The other faults raise their alarm at once. */
 const DOWN_FOR_MS = 10 * MINUTE_MS;
-/** A node must stay up this long to be forgiven its downtime. One that crashes again and again is down. */
+/** A node's downtime adds up across restarts, and is reset only once the node has stayed up this long. */
 const FORGIVEN_AFTER_MS = MINUTE_MS;
 /** A raised alarm ends only after this long without its fault, so a fault that flaps raises it once. */
 const OVER_AFTER_MS = 10 * MINUTE_MS;
 /** A longer pause between two findings counts only this much, because no leader was watching. */
 const MAX_GAP_MS = MINUTE_MS;
-/** An administrator's further notices displace the oldest. */
+/** With this many notices waiting for an administrator, a new one replaces the oldest. */
 const MAX_NOTICES = 50;
 
 const NOTED = { kind: 'noted' } as const;
@@ -88,7 +88,6 @@ function updatedAlarm(state: ChatState, { fault, node, verdict }: Finding): Alar
   };
 }
 
-/** The result counts the recipients. */
 function withNotices(
   state: ChatState,
   change: Change,
@@ -103,7 +102,8 @@ function queueNotice(state: ChatState, account: AccountIndex, words: string): re
   const waiting = noticesOf(state, account);
   const displaced = waiting.length < MAX_NOTICES ? [] : waiting.slice(0, 1);
 
-  // Numbers follow the time, so that a late `alarm-emailed` never names a newer notice.
+  // The number is based on the time, so it is not reused after the waiting notices are gone. Otherwise a
+  // delayed `alarm-emailed` for an old notice could mark a new one as sent.
   const added = {
     account,
     number: Math.max(Math.floor(state.atMs), waiting.at(-1)?.number ?? 0) + 1,

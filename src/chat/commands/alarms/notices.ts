@@ -1,6 +1,6 @@
 /*
- * The two ways in which a notice of an alarm (`state/alarms.ts`) reaches an administrator. Neither waits for
- * the other, so the email goes out of a full chat, and the message arrives while the mail server is down.
+ * Commands for delivering an alarm's notice (`state/alarms.ts`) to an administrator, by message and by email.
+ * The two are independent, so a full chat does not stop the email, nor a dead mail server the message.
  */
 
 import type { AccountIndex } from '../../ids.ts';
@@ -20,9 +20,8 @@ const NOTHING = changeNothing({ kind: 'noted' });
 const STEP_TAKEN = operatorResult('', 1);
 
 /**
- * Takes the next step toward sending the account's oldest waiting message. One entry of the log stores the
- * message and updates the notice, so a second leader's copy of the command repeats nothing. The result
- * is `noted` if no step was taken.
+ * Sends the account's oldest waiting message, or first creates its sender. Returns `noted` if it did nothing.
+ * The same command stores the message and marks it as sent, so a new leader cannot send it twice.
  */
 export const alarmMessage = defineInternalCommand('alarm-message', {
   code: 120,

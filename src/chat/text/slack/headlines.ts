@@ -16,14 +16,13 @@ export interface Headline {
   readonly details: string;
 }
 
-/** An object that is yet to be read. */
 interface Nested {
   readonly item: Fields;
   /** The names of the fields that lead to it, without the indexes of lists. */
   readonly path: readonly string[];
   /** 0 for a field of the body. */
   readonly level: number;
-  /** Whether an object around it has a title. It is then a detail, of which only an outcome matters. */
+  /** Whether it is inside an object with a title, such as an issue. Then only its outcome matters. */
   readonly isDetail: boolean;
   /** Whether it is one of many, such as the steps of a job. */
   readonly isInLongList: boolean;
@@ -67,7 +66,8 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
     const { name, outcomes, title, details } = headline;
     const hasOwnTitle = titleOf(nested.item) !== '';
 
-    // Forty jobs that passed would hide the one that failed, so they come last. Mere names are only counted.
+    // Forty jobs that passed would hide the one that failed. So they come last, and those without a title or
+    // a link are only counted, as in `jobs (success): 40`.
     if (nested.isInLongList && outcomes.length > 0 && outcomes.every(isRoutine)) {
       const key = `${name} (${outcomes.join(', ')})`;
       if (hasOwnTitle || details !== '') routine.push(headline);
@@ -87,6 +87,7 @@ export function headlinesIn(body: Fields, names: readonly string[], budget: Budg
   return [...headlines.sort((a, b) => Number(hasNews(b)) - Number(hasNews(a))), ...routine];
 }
 
+/** Whether it has an outcome such as `failed`, and not only a usual state such as `open`. */
 export const hasNews = ({ outcomes }: Headline): boolean => !outcomes.every(isUsual);
 
 function childrenOf({ item, path, level, isDetail }: Nested, names: readonly string[]): Nested[] {
@@ -144,7 +145,6 @@ function describeUntitled(
   return { title: joined(parts), details: link };
 }
 
-/** Describes an object with a title, such as an issue, an alert or a card. */
 function describeTitled(item: Fields, title: string, outcomes: readonly string[]): Omit<Headline, 'name'> {
   // A card, such as Discord's, states its outcome with its color and its description.
   const { color } = item;

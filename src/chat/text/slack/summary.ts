@@ -1,8 +1,8 @@
 /*
  * Summarizes JSON that is not in Slack's format, because an odd-looking alert is better than a lost one.
  *
- * Any value in it may be a stranger's, such as the title of an issue. So each is shown as it is, and follows
- * the name of its field or the bar of a quote. It mentions nobody, and cannot pass for a line of the sender.
+ * A stranger may have written any value, such as an issue's title. So values are shown without markup or
+ * mentions. Each follows its field's name or is quoted, so that it cannot look like the sender's own line.
  */
 
 import { truncateRoughly } from '../split-text.ts';
@@ -92,11 +92,11 @@ export function isRelayed(message: Fields): boolean {
 
 /** The names of the top-level fields to summarize. */
 function postedNames(body: Fields, budget: Budget): readonly string[] {
-  // Slack's fields were read before this summary, and gave no text. If one has a text all the same, it was
-  // skipped, as in a relayed message or a form.
-  const isUnread = (name: string): boolean =>
+  // `text`, `blocks` and `attachments` are normally posted as a Slack message, and left out here. One that
+  // still holds a text was skipped, as in a relayed email or a form, so the summary includes it.
+  const isLeftOver = (name: string): boolean =>
     !MESSAGE_FIELDS.has(name) || inertText(asText(body[name])).trim() !== '';
-  const names = budget.keys(body).filter((name) => isUnread(name) && mayPost(name));
+  const names = budget.keys(body).filter((name) => isLeftOver(name) && mayPost(name));
 
   const firstAlert: unknown = Array.isArray(body['alerts']) ? body['alerts'][0] : undefined;
   const isAlertGroup = 'groupKey' in body && isObject(firstAlert) && titleOf(firstAlert) !== '';
@@ -135,8 +135,8 @@ function headlineTexts(body: Fields, names: readonly string[], budget: Budget): 
 }
 
 /**
- * Removes the powers that even literal text has. Control characters become spaces. The link to an upload
- * would attach it, so a digit of its ID is percent-encoded, which leaves the link valid.
+ * Makes a stranger's text harmless. Control characters become spaces. A link to an upload would attach that
+ * file, so the first digit of its ID is percent-encoded (`/files/a…` to `/files/%61…`). The link still works.
  */
 export const inertText = (text: string): string =>
   withoutTerminalCodes(text)
