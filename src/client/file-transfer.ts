@@ -27,8 +27,8 @@ interface Transfer {
 }
 
 /**
- * Calls `work` with an upload URL of the connected node, and again with a new one if it fails. A
- * `ClientError` is final. Only the call for a spare passes `signal` and `stallMs`.
+ * Calls `work` with an upload URL of the connected node. A download uses it only for the node's HTTP address.
+ * Any error but a `ClientError` is retried with a new URL. Only a spare passes `signal` and `stallMs`.
  */
 export async function transfer<Value>(
   file: Transfer,
@@ -49,7 +49,7 @@ export async function transfer<Value>(
       return await withSpare((attempt) => work(url, attempt), {
         signal,
         stallMs,
-        hasMoved: () => hasLeft(connection, file),
+        hasMoved: () => hasReconnected(connection, file),
         runSpare: (spareSignal, spareStallMs) => transfer(file, work, spareSignal, spareStallMs),
       });
     } catch (cause) {
@@ -78,8 +78,11 @@ async function requestUploadUrl(file: Transfer): Promise<{ readonly url: URL; re
   return { url, connection: `${url.origin} ${file.sender.connectionCount?.()}` };
 }
 
-/** Whether the client has left a connection. Asking also makes an idle client notice a silent node. */
-async function hasLeft(connection: string, { sender, options: { signal } }: Transfer): Promise<boolean> {
+/** Whether the client has reconnected. It sends a request, so that an idle client notices a silent node. */
+async function hasReconnected(
+  connection: string,
+  { sender, options: { signal } }: Transfer,
+): Promise<boolean> {
   try {
     return (await requestUploadUrl({ sender, bytes: 0, options: { signal } })).connection !== connection;
   } catch (error) {

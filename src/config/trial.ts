@@ -46,7 +46,7 @@ export function addressBeyondLoopback(node: NodeAddresses): string | null {
 export function whySecretIsNeeded(config: ClusterConfig, stored: StoredSetup = {}): string | null {
   if (!isTrial(config)) return null;
 
-  // The stored addresses count only for members that the file omits. The others move to those in the file.
+  // A member's addresses in the file replace its stored ones. So check stored ones only if the file omits it.
   const unlisted = (stored.members ?? []).filter(({ id }) => config.nodes.every((node) => node.id !== id));
   const configured = config.nodes.map((node): NodeAddresses => {
     const addresses = ENDPOINTS.map((name) => [name, node[name] && formatAddress(node[name])]);

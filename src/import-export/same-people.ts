@@ -24,7 +24,6 @@ export interface Duplicate {
 /** The origin that a duplicate gets. It belongs to no export. */
 export const unlinkedOrigin = ({ account }: KnownPerson): string => `unlinked ${account}`;
 
-/** Finds the accounts of an earlier import that the accounts with these names replace. */
 export function findDuplicates(
   archive: Archive,
   facts: Pick<ImportFacts, 'people'>,
@@ -34,18 +33,19 @@ export function findDuplicates(
   const namedAccounts = facts.people.filter(({ name }) => names.has(name.toLowerCase()));
   const accountsByOrigin = new Map(facts.people.map((it) => [it.origin, it]));
 
-  // Mattermost's IDs are usernames, which can change hands. The origins of later holders get a suffix.
+  // In Mattermost, a person's ID is their username, which may later go to somebody else. That second person's
+  // ID gets a suffix, as in `ann@3f2a…`. `holders` lists the accounts of both under the origin without it.
   const holders = holdersOfUsernames(facts.people);
   const withSuffixes = withReusedNames(archive, facts, samePersonNames);
 
-  // An account that was imported from this workspace must have held the person's ID. Others go by name.
+  // An account that was imported from this workspace is matched by the person's ID, and any other by name.
   const canBelongTo = (person: ArchivePerson, account: KnownPerson): boolean => {
     const isFromWorkspace = account.origin.startsWith(`${archive.origin} `);
     if (isFromWorkspace) return holders.get(originOf(archive, person))?.includes(account) === true;
     return account.name.toLowerCase() === preferredAccountName(person).toLowerCase();
   };
 
-  // A person's present account is a duplicate if `--same` does not name it, but names another that fits them.
+  // The account that a person is linked to now is a duplicate if `--same` gives them a different one.
   return archive.people.flatMap((person) => {
     const account = accountsByOrigin.get(originOf(withSuffixes, person));
     if (account === undefined || namedAccounts.includes(account)) return [];

@@ -2,8 +2,9 @@
  * `conclave address IP` runs keepalived, which moves that "floating" address to another machine after a
  * failure. It writes keepalived's file, and writes it again when the local node reports other members.
  *
- * deploy/conclave-address@.service runs this as root, but the node's user can write the configuration. So the
- * address comes from the unit's name, and the peers' hosts reach the file only as resolved IP addresses.
+ * deploy/conclave-address@.service runs this as root. The node's user can edit the cluster's configuration,
+ * so no text from there may reach keepalived. That is why the floating address comes from the unit's name,
+ * and why the peers' host names are resolved to IP addresses first.
  */
 
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -30,8 +31,9 @@ export interface AddressOptions {
 
 const POLL_EVERY_MS = 1_000;
 /**
- * How long a removed machine stays among keepalived's peers. Without their VRRP advertisements, it would
- * claim the address after a second, but it needs several to notice that its own node no longer serves.
+ * How long keepalived still sends its heartbeats (VRRP advertisements) to a machine that was removed from the
+ * cluster. That machine needs several seconds to notice that its node no longer serves. If the heartbeats
+ * stopped at once, it would claim the floating address after one second.
  */
 const KEEP_REMOVED_MS = 10_000;
 
@@ -81,16 +83,16 @@ export async function addressCommand(floating: string, options: AddressOptions):
 
 /** Returns a function that takes the present peers, and adds those removed within `KEEP_REMOVED_MS`. */
 function rememberingPeers(): (hosts: readonly string[]) => readonly string[] {
-  const dropAtMs = new Map<string, number | 'never'>();
+  const dropAtMs = new Map<string, number | 'still-a-member'>();
 
   return (hosts) => {
     const nowMs = performance.now();
-    // Start the countdown for all peers of the last call, and then cancel it for those that remain.
+    // Treat every peer of the last call as removed. The second loop reverses that for the present ones.
     for (const [host, atMs] of dropAtMs) {
-      if (atMs === 'never') dropAtMs.set(host, nowMs + KEEP_REMOVED_MS);
+      if (atMs === 'still-a-member') dropAtMs.set(host, nowMs + KEEP_REMOVED_MS);
       else if (atMs <= nowMs) dropAtMs.delete(host);
     }
-    for (const host of hosts) dropAtMs.set(host, 'never');
+    for (const host of hosts) dropAtMs.set(host, 'still-a-member');
     return [...dropAtMs.keys()];
   };
 }

@@ -5,7 +5,6 @@ import { formatAddress, type Address } from '../../config/address.ts';
 
 export interface KeepalivedFacts {
   readonly floating: string;
-  /** The interface in whose subnet the floating address lies. */
   readonly floatingInterface: string;
   /** The interface and the address by which this machine reaches its peers. They may be another network's. */
   readonly peerInterface: string;
@@ -16,7 +15,7 @@ export interface KeepalivedFacts {
   readonly node: Address;
 }
 
-/** Pure. Nothing in `facts` may be free text, because keepalived runs as root. */
+/** Inserts `facts` unescaped. Pass only checked values, because keepalived reads this file as root. */
 export function keepalivedFile(facts: KeepalivedFacts): string {
   const { floating, floatingInterface, peerInterface, own, peers, node } = facts;
 
@@ -25,7 +24,7 @@ export function keepalivedFile(facts: KeepalivedFacts): string {
   const rank = [own, ...peers].toSorted().indexOf(own);
   const priority = Math.max(1, 250 - 35 * rank);
 
-  // Without a preferred lifetime, an IPv6 address is not the source of outgoing connections.
+  // `preferred_lft 0` keeps Linux from using a floating IPv6 address as the source of outgoing connections.
   const prefix = isIP(floating) === 6 ? '128 preferred_lft 0' : '32';
   const peerList = ['unicast_peer {', ...peers.toSorted().map((peer) => `    ${peer}`), '}'];
   const unicast = peers.length === 0 ? [] : [`unicast_src_ip ${own}`, ...peerList];

@@ -22,28 +22,27 @@ export function configOn(host: string, file: string): ClusterConfig {
   return resolveConfig(text, file);
 }
 
-/**
- * Gives every machine the site, and then runs `finish`. A new name replaces the old URLs before it has a
- * certificate, so a failure would lock users out. In that case the machines get their old configuration back.
- */
+/** Writes the site into every machine's configuration, and then runs `finish`, which sets up HTTPS. */
 export async function switchSite<Result>(
   machines: readonly SiteMachine[],
   site: Site | undefined,
   finish: () => Promise<Result>,
 ): Promise<Result> {
-  const reached: SiteMachine[] = [];
+  const touched: SiteMachine[] = [];
   try {
     for (const machine of machines) {
-      reached.push(machine);
+      touched.push(machine);
       changeSite(machine, site);
     }
     return await finish();
   } catch (error) {
+    // Only a failed step towards a new name is reverted. The old URLs have stopped working, and the new name
+    // may have no certificate yet, so users would be locked out.
     const isNewName = machines.every(({ config }) => config.site?.name !== site?.name);
     if (site === undefined || !isNewName || !(error instanceof StepError)) throw error;
 
     printError(`${error.message}\nReturning to the previous configuration`);
-    for (const machine of reached) revert(machine, site);
+    for (const machine of touched) revert(machine, site);
     throw new StepError(`${error.message}\nThe chat runs as before. If you have stopped a proxy, start it.`);
   }
 }

@@ -21,7 +21,6 @@ interface EmailOptions extends ClusterOptions {
 
 const SET_EMAIL = 'To set one: npx --no conclave users set-email NAME ADDRESS';
 
-/** Each reason, and what to do about it. */
 const SKIPPED: Readonly<Record<SkipReason, readonly [why: string, advice?: string]>> = {
   'not-imported': ['no longer here'],
   deactivated: ['deactivated'],
@@ -32,7 +31,7 @@ const SKIPPED: Readonly<Record<SkipReason, readonly [why: string, advice?: strin
   emailed: ['emailed already', 'To send another link, add --again, and the names of those who need one.'],
 };
 
-/** Each request adds an entry to the audit log, which keeps a thousand. */
+/** Emails are batched into about this many requests. Each takes one of the audit log's 1,000 entries. */
 const TARGET_REQUESTS = 100;
 
 /**
@@ -156,7 +155,6 @@ function printOutcome(person: ImportedPerson): void {
 
 const withAddress = ({ name, mail }: ImportedPerson): string => `${name} <${visibleText(mail)}>`;
 
-/** Names the skipped people, with one line for each reason. */
 function skippedLines(people: readonly ImportedPerson[]): readonly string[] {
   return Object.entries(SKIPPED).flatMap(([reason, [why, advice]]) => {
     const names = people.filter(({ skipped }) => skipped === reason).map(({ name }) => name);

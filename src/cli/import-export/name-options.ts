@@ -26,7 +26,7 @@ export interface NameOptions {
   readonly guests?: string;
   /** The people who get a guest's account, or `all` for the export's guests whom `guests` does not name. */
   readonly asGuests?: string;
-  /** The rooms that are open, of those that the export cannot prove to be public. */
+  /** The rooms that anybody may join, although the export cannot prove that they were public. */
   readonly open?: string;
   /** An imported room keeps its name, and an existing room with that name is renamed. */
   readonly takeNames?: boolean;
@@ -61,8 +61,8 @@ export function planImport(
   const asGuests = splitNames(options.asGuests);
   refuseBothRoles(asMembers, asGuests);
 
-  // An earlier import may have given ann the new account `ann2`. With `--same ann`, that is a "duplicate",
-  // which the import will unlink from the export. So the plan starts from the state after that.
+  // Suppose that an earlier import created the account `ann2` for the export's ann. `--same ann` makes `ann2`
+  // a "duplicate", and the import will first cut its link to her. So the plan uses the state after that cut.
   const before = cluster ?? NO_FACTS;
   const recognized = withEarlierOrigin(exported, before);
   const duplicates = findDuplicates(recognized, before, same);
@@ -76,7 +76,7 @@ export function planImport(
   refuse('--as-guests', guestNameProblems(asGuests, archive, plan));
   if (cluster === null) return { archive, plan, duplicates };
 
-  // The cluster knows a direct conversation by the IDs that its participants had before the unlinking.
+  // An imported direct conversation is stored under its participants' old IDs, so look it up by those.
   const withEarlierIds = withReusedNames(recognized, before, same);
   refuse('--same', [
     ...sameNameProblems(same, plan, after),
@@ -127,7 +127,7 @@ function withOpenRooms(
       continue;
     }
 
-    // An import decides who may join a room only once, as it completes it. `isComing` is true until then.
+    // `--open` cannot change a room that an earlier import has finished. `isComing` marks an unfinished one.
     const existing = facts.rooms.find(({ origin }) => origin === originOf(archive, room));
     if (existing?.isComing === false && existing.access?.entry === 'invited')
       problems.push(`${existing.name} is already here, and by invitation. Its owner can open it.`);

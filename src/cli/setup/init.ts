@@ -47,7 +47,6 @@ export interface InitOptions extends HttpsOptions {
   readonly start?: boolean;
 }
 
-/** What the configuration gets besides its hosts. */
 interface ConfigOptions extends Pick<InitOptions, 'data' | 'cert' | 'key'> {
   readonly site?: Site | undefined;
 }
@@ -297,8 +296,7 @@ async function askForHosts(): Promise<readonly string[]> {
 }
 
 const PORTS = { peer: 7001, client: 6666, http: 8001, clientTls: 6696, https: 8443, ircTls: 6697 } as const;
-/** The default port of IRC clients without TLS. */
-const IRC_PORT = 6667;
+const PLAIN_IRC_PORT = 6667;
 /** Matches `127.x.y.z` and `[::1]`. */
 const LOOPBACK_HOST = /^127(\.\d+){3}$|^\[::1\]$/;
 
@@ -333,7 +331,7 @@ export function configFor(
       ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
       // The IRC port without TLS is for local clients only. Nodes on loopback addresses share one machine, so
       // each keeps its own address.
-      irc: LOOPBACK_HOST.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
+      irc: LOOPBACK_HOST.test(host) ? `${host}:${PLAIN_IRC_PORT}` : `127.0.0.1:${PLAIN_IRC_PORT}`,
     })),
     firstInvitationHash: invitationKeyOf(invitationCode),
     secretFile: './cluster.secret.json',

@@ -35,16 +35,17 @@ export function refuseOlderCluster(id: string, answers: readonly NodeAnswer[]): 
   throw new CliError(lines.join('\n'));
 }
 
-/** Says what shows that the cluster is below the floor; null if nothing does. */
+/** Why the cluster counts as below the floor, as a clause; null if it does not. */
 function olderClusterCause(running: readonly NodeStatus[]): string | null {
-  // `behaviour` is the version in use. Once that is high enough, a node left behind needs only its restart.
+  // `behaviour` is the version of the rules that a node applies. If one is at the floor, the cluster has
+  // switched already, and an outdated node only needs its restart.
   if (running.some(({ versions }) => versions.behaviour >= FLOOR)) return null;
 
   const tooOld = running.find(isTooOld);
   if (tooOld !== undefined) return `${tooOld.node} runs Conclave ${tooOld.version}`;
 
-  // A node reports older versions while it replays its log, so only one that has finished starting can tell.
-  // That is always one of an earlier release, because below the floor this release counts as starting.
+  // A starting node reports old versions while it replays its log, so trust only one that has finished.
+  // Only an earlier release can match here, because this one reports `isStarting` while below the floor.
   const caughtUp = running.find(({ incarnation, isStarting }) => incarnation !== null && !isStarting);
   return caughtUp === undefined ? null : `The cluster uses data format ${caughtUp.versions.writes}`;
 }

@@ -32,18 +32,13 @@ export function systemctl(verb: 'enable' | 'restart', unit: string): Promise<boo
 
 export const isActive = (unit: string): boolean => spawnSync('systemctl', ['is-active', unit]).status === 0;
 
-/**
- * Stops and disables a unit that did not start, so that systemd neither retries it nor lists it as failed.
- */
+/** Disables a unit that did not start, so that systemd neither retries it nor lists it as failed. */
 export function disableUnit(unit: string): void {
   spawnSync('systemctl', ['disable', '--now', unit]);
   spawnSync('systemctl', ['reset-failed', unit]);
 }
 
-/**
- * Returns why the unit failed, from the node's last error line in the journal. If there is none, returns the
- * command that shows the log.
- */
+/** Returns the node's last error line in the journal, or else the command that shows its log. */
 export function failureOf(unit: string): string {
   const { stdout } = spawnSync('journalctl', ['-u', unit, '-o', 'cat', '-n', '10'], { encoding: 'utf8' });
   const line = (stdout ?? '').split('\n').findLast((text) => text.startsWith('conclave: '));
