@@ -2,6 +2,8 @@
  * Notices a disk that hangs. Such a disk reports no error, and its node still answers heartbeats and requests
  * from memory. The log's own writes show the hang, and a probe takes their place while the chat is idle.
  *
+ * A node that "steps back" reports that it is not ready, and hands over the leadership if it has it.
+ *
  *     a write has waited   and then
  *     1.5 s                the disk is no longer "prompt"
  *     3 s                  the node asks whether any peer's disk is prompt
@@ -19,12 +21,11 @@ const PROBE_TICKS = 1_000 / TICK_MS;
 /** Lower than `ASK_PEERS_TICKS`, so that disks that slow down together do not see each other as prompt. */
 const PROMPT_TICKS = 1_500 / TICK_MS;
 const ASK_PEERS_TICKS = 3_000 / TICK_MS;
-/** With the pause before a probe, a node is no longer ready less than five seconds after its disk hangs. */
+/** An idle disk is probed after 1 s. So a node can step back 1 + 3.5 s after its disk begins to hang. */
 const OVERDUE_TICKS = 3_500 / TICK_MS;
 const STALLED_TICKS = 5_000 / TICK_MS;
 const GIVE_UP_TICKS = 20_000 / TICK_MS;
 
-/** What the parts of a node need to know about a disk that hangs. */
 export type DiskStall = Pick<StallWatch, 'isOverdue' | 'isStalled' | 'shouldStepBack' | 'unlessStalled'>;
 
 export class DiskStalledError extends Error {
@@ -41,8 +42,7 @@ export class StallWatch {
   askPeers: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #writes: PendingWrites;
   readonly #probe: Pick<DiskProbe, 'write' | 'close'>;
-  /** Rejects the pending calls of `unlessStalled`. */
-  readonly #waiting = new Set<(error: Error) => void>();
+  readonly #pendingRejects = new Set<(error: Error) => void>();
   #timer: NodeJS.Timeout | undefined;
   #isStalled = false;
   #hasPromptPeer = false;
@@ -68,8 +68,8 @@ export class StallWatch {
   }
 
   /**
-   * Whether users should go to another node. A slow node is better than none, so that needs a peer with a
-   * prompt disk. It begins before the stall, because a proxy needs several failed checks to react.
+   * Whether users should go to another node. That needs a peer with a prompt disk, because a slow node is
+   * better than none. It does not wait for `isStalled`, because a proxy needs several failed checks to react.
    */
   get shouldStepBack(): boolean {
     return (this.isOverdue && this.#hasPromptPeer) || this.#writes.waitTicks >= GIVE_UP_TICKS;
@@ -85,8 +85,8 @@ export class StallWatch {
     return new Promise((resolve, reject) => {
       void work()
         .then(resolve, reject)
-        .finally(() => this.#waiting.delete(reject));
-      this.#waiting.add(reject);
+        .finally(() => this.#pendingRejects.delete(reject));
+      this.#pendingRejects.add(reject);
     });
   }
 
@@ -116,13 +116,13 @@ export class StallWatch {
     const writes = this.#writes;
     writes.tick();
 
-    // A stall does not end with the hung write, because the next may take as long. It needs a timely write.
+    // A stall lasts until a write finishes in time. When the hung write returns, the next may hang as long.
     const hasRecovered = Math.max(writes.lastWriteTicks, writes.waitTicks) < OVERDUE_TICKS;
     this.#isStalled = this.#isStalled ? !hasRecovered : writes.waitTicks >= STALLED_TICKS;
 
     if (this.#isStalled) {
-      for (const reject of this.#waiting) reject(new DiskStalledError());
-      this.#waiting.clear();
+      for (const reject of this.#pendingRejects) reject(new DiskStalledError());
+      this.#pendingRejects.clear();
     }
 
     if (this.#isStalled || writes.waitTicks >= ASK_PEERS_TICKS) void this.#compareWithPeers();

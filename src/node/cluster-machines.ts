@@ -1,6 +1,4 @@
-/*
- * The IP addresses of the cluster's machines, which may use a node's plain ports although it has TLS ports.
- */
+/* The IP addresses of the cluster's machines. They may use a node's plain ports even if it has TLS ports. */
 
 import { isIP } from 'node:net';
 import { parseAddress } from '../config/address.ts';

@@ -5,8 +5,8 @@
  * is "switched" to `SAFE_VALUES`, unless the audit log or a configuration shows that an operator chose it. A
  * new chat also gets its file's limits and its first invitation.
  *
- * Two markers among the shared settings record that sign-up and the limits are decided. Every snapshot and
- * backup has them, and release 1.2.0 keeps but ignores them, so nothing is switched twice.
+ * This happens once for sign-up, and once for the limits. Each time, a shared setting is stored as a "marker"
+ * that it is done. The markers survive a restored backup, and a downgrade to release 1.2.0.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -39,14 +39,14 @@ const SAFE_VALUES: Values = { registration: 'invited', whenFull: 'refuse', ...KE
 const SETTING_NAMES = Object.keys(OLD_DEFAULTS) as readonly Setting[];
 const LIMIT_NAMES = SETTING_NAMES.filter((name) => name !== 'registration');
 
-/** Each holds the cluster time of its decision, because the audit log's dates lag after an outage. */
+/** A marker's value is the cluster time at which it was stored. `UNDO_WITHIN_MS` counts from then. */
 const SIGN_UP_MARKER = 'decided.signUp';
 const LIMITS_MARKER = 'decided.limits';
 
-/** The audit log's name for the sender of a choice in a configuration. */
+/** The sender that the audit log shows for a change that a configuration file has asked for. */
 const CONFIGURATION = 'configuration';
 
-/** For this long, `status` shows how to undo a switch, and a member's configuration undoes it. */
+/** For this long after a switch, `status` shows how to undo it, and `dueChanges` may undo it. */
 const UNDO_WITHIN_MS = 30 * DAY_MS;
 
 interface Changes {
@@ -75,7 +75,7 @@ export function dueChanges(chat: Chat, config: ClusterConfig): Changes | null {
     markers.push(LIMITS_MARKER);
   }
 
-  // Another node may have switched a value that this node's file chooses.
+  // Another node may have switched a value without knowing that this node's file asks for the old one.
   const toUndo = recentSwitches(chat).filter((name) => isChosenInFile(config, name));
   commands.push(...undoCommands(chat, toUndo));
   return commands.length + markers.length === 0 ? null : { commands, markers };
@@ -191,7 +191,7 @@ const mustSwitch = (chat: Chat, config: ClusterConfig, name: Setting, value: Val
 function isChosenInFile({ signUp, limits, origin }: ClusterConfig, name: Setting): boolean {
   if (name === 'registration') return signUp === OLD_DEFAULTS.registration;
 
-  // The numbers in a generated `joined.json` are no choice, only the defaults of the day its node joined.
+  // Nobody chose the numbers in a generated `joined.json`. They were the defaults when its node joined.
   return limits[name] === OLD_DEFAULTS[name] && (origin === 'file' || name === 'whenFull');
 }
 

@@ -12,9 +12,11 @@ import type { Email, Outcome } from '../../transport/mail/mail.ts';
 import type { ExternalCommand } from '../../transport/pipe/submissions.ts';
 import { findingsOf, type HealthReport } from './findings.ts';
 
-/** The pause of a job that can make no progress. */
+// Each job returns one of these pauses until its next run.
+const UNTIL_NEXT_POLL = 0;
 const QUIET_PAUSE_MS = 10_000;
 const EMAIL_RETRY_MS = MINUTE_MS;
+
 const DUE_NOW = -Infinity;
 const RUNNING = Infinity;
 
@@ -32,12 +34,12 @@ export interface AlarmWatchParts {
 
 export class AlarmWatch {
   readonly #parts: AlarmWatchParts;
-  /** Each resolves with its next pause. They run apart, so a silent node or mail server delays only one. */
+  /** The jobs run independently, so a silent node or mail server delays only one of them. */
   readonly #jobs = [() => this.#check(), () => this.#sendMessages(), () => this.#sendEmails()].map((run) => ({
     run,
     dueMs: DUE_NOW,
   }));
-  /** The notices whose email has left this node, until the log has recorded that. */
+  /** The notices that this node has emailed, but that the log still lists as unsent. */
   #emailed = new Set<string>();
 
   constructor(parts: AlarmWatchParts) {
@@ -69,8 +71,9 @@ export class AlarmWatch {
     const news = findingsOf(reports, alarms().all).filter((it) => alarms().isNews(it));
     await Promise.all(news.map((finding) => submit({ kind: 'alarm', ...finding })));
 
-    // Don't pause while a fault is being timed. A failover loses the cluster time since the last entry.
-    return news.length === 0 ? QUIET_PAUSE_MS : 0;
+    // Each finding records how long a fault has lasted. Submit them often, because a new leader loses the
+    // time since the log's last entry.
+    return news.length === 0 ? QUIET_PAUSE_MS : UNTIL_NEXT_POLL;
   }
 
   async #sendMessages(): Promise<number> {
@@ -79,9 +82,9 @@ export class AlarmWatch {
     const results = await Promise.all(
       alarms().nextRecipients.map((account) => submit({ kind: 'alarm-message', account })),
     );
-    // `noted` means that the message must go on waiting for space.
+    // The result `noted` means that the chat had no space for the message.
     const isChatFull = results.length > 0 && results.every((it) => it?.kind === 'noted');
-    return isChatFull ? QUIET_PAUSE_MS : 0;
+    return isChatFull ? QUIET_PAUSE_MS : UNTIL_NEXT_POLL;
   }
 
   /**
@@ -105,9 +108,9 @@ export class AlarmWatch {
       }
 
       const isRecorded = (await submit({ kind: 'alarm-emailed', account, number })) !== undefined;
-      if (!isRecorded) return 0;
+      if (!isRecorded) return UNTIL_NEXT_POLL;
     }
-    return postponed.size === 0 ? 0 : EMAIL_RETRY_MS;
+    return postponed.size === 0 ? UNTIL_NEXT_POLL : EMAIL_RETRY_MS;
   }
 
   /** Resolves with `taken` if the mail server has accepted the email, or if there is nothing to send. */

@@ -7,8 +7,7 @@ import type { OrderFailureCause, SiteCertificateStatus } from '../../status/site
 import type { CertificateRecord, HeldCertificate } from './record.ts';
 import { currentCertificate, failureOf, needsOrder, renewalTime } from './schedule.ts';
 
-/** Administrators are told once an order has been due for this long. */
-const OVERDUE_MS = 3 * DAY_MS;
+const ALARM_DELAY_MS = 3 * DAY_MS;
 
 const GIVE_ANOTHER = 'Replace it: npx --no conclave https --cert FILE --key FILE';
 
@@ -84,7 +83,7 @@ export function renewalFailure(record: CertificateRecord | null, name: string, n
     : overdueOrder(record, name, nowMs);
 }
 
-/** Only an operator can replace a given certificate, so its end is announced. */
+/** Warns before a certificate that an operator has supplied expires, because the cluster cannot renew it. */
 function givenExpiry({ certificate }: CertificateRecord, name: string, nowMs: number): string | null {
   if (certificate === null) return null;
 
@@ -97,11 +96,12 @@ function overdueOrder(record: CertificateRecord, name: string, nowMs: number): s
   const dueAtMs = current === null ? record.attempts.sinceMs : renewalTime(current);
   if (dueAtMs === null) return null;
 
-  // A short-lived certificate would expire within three days, so leave half of its time for the repair.
+  // The alarm normally waits three days, but a short-lived certificate may expire sooner. So it waits at most
+  // half of the time that is left. If renewal is due two days before expiry, the alarm comes after one day.
   const inUse = record.certificate?.isForName === true ? record.certificate : null;
   const leftMs = inUse === null ? 0 : inUse.endsAtMs - dueAtMs;
-  const patienceMs = leftMs > 0 ? Math.min(OVERDUE_MS, leftMs / 2) : OVERDUE_MS;
-  if (nowMs < dueAtMs + patienceMs) return null;
+  const delayMs = leftMs > 0 ? Math.min(ALARM_DELAY_MS, leftMs / 2) : ALARM_DELAY_MS;
+  if (nowMs < dueAtMs + delayMs) return null;
 
   const order = failedOrder(record, name, nowMs) ?? 'the leader is ordering one';
   if (inUse === null) return `${name} still has no certificate; ${order}`;

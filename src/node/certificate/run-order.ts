@@ -1,5 +1,5 @@
 /*
- * The leader orders one certificate. It notes each step in the record that all nodes share (`record.ts`), so
+ * The leader orders one certificate. It writes each step to the record that all nodes share (`record.ts`), so
  * that a later leader keeps the back-off, and stays within the authority's rate limits.
  */
 
@@ -33,7 +33,7 @@ export interface OrderParts {
   readonly order: (order: AcmeOrder) => Promise<string>;
 }
 
-/** Orders a certificate if the records of a majority allow it. A `canceled` order notes no result. */
+/** Orders a certificate if the records of a majority allow it. A `canceled` order stores no result. */
 export async function runOrder(
   shared: SharedRecord,
   parts: OrderParts,
@@ -41,39 +41,40 @@ export async function runOrder(
 ): Promise<void> {
   const { name, logger, nowMs } = parts;
 
-  // An earlier leader stored its order on a majority before it began, so any majority knows of that order.
+  // Merge a majority's copies first. Every order is stored on a majority before it begins, so none is missed.
   if ((await shared.exchange()) === 'silent') return;
   const { record } = shared;
   if (record?.source.kind !== 'acme' || !mayOrder(record, nowMs())) return;
   if (!parts.isLeader() || canceled.aborted) return;
 
-  // Each note is merged, so it has no effect if an operator has chosen another source meanwhile.
+  // If an operator chooses another source meanwhile, that newer record wins each merge over these attempts.
   let { attempts } = record;
-  const note = (next: Attempts, certificate = record.certificate): void => {
+  const updateRecord = (next: Attempts, certificate = record.certificate): void => {
     attempts = next;
     shared.merge({ ...record, attempts, certificate });
   };
   const onIssued = async (): Promise<void> => {
-    note(afterIssue(attempts));
+    updateRecord(afterIssue(attempts));
     await shared.exchange();
   };
 
   const signal = AbortSignal.any([canceled, AbortSignal.timeout(ORDER_TIMEOUT_MS)]);
   try {
-    note(afterBegin(attempts, nowMs()));
+    updateRecord(afterBegin(attempts, nowMs()));
     await storeOnMajority(shared, signal);
 
-    // A new leader may have begun an order at the same moment. Only the one whose note won the merge goes on.
+    // A new leader may have begun an order at the same moment. Stop if its attempts have replaced ours.
     if (shared.record?.attempts !== attempts) return;
 
     const { directory, accountKey } = record.source;
     logger.info(`ordering a certificate for ${name} from ${new URL(directory).host}`);
     const pem = await parts.order({ name, directory, accountKey, signal, nowMs, onIssued });
     const issued = checkIssued(pem, record, parts);
-    note(afterSuccess(attempts), { ...issued, generation: record.generation, doubt: doubtAbout(issued) });
+    const certificate = { ...issued, generation: record.generation, doubt: doubtAbout(issued) };
+    updateRecord(afterSuccess(attempts), certificate);
   } catch (error) {
     if (canceled.aborted) return;
-    note(afterFailure(attempts, failureFrom(error), nowMs()));
+    updateRecord(afterFailure(attempts, failureFrom(error), nowMs()));
   }
   await shared.exchange();
 }
@@ -107,7 +108,7 @@ function checkIssued(pem: string, record: CertificateRecord, { name, nowMs }: Or
   const problem = whyInvalid(issued, name, nowMs());
   if (problem !== null) refuse(problem);
 
-  // An unknown root is only a doubt. But a certificate that lacks its intermediate authority is refused.
+  // An unknown root only causes a warning, but a certificate without its intermediate authority is refused.
   const isAlone = issued.pem.match(/BEGIN CERTIFICATE/g)?.length === 1;
   if (isAlone && missingIssuer(issued.pem)?.fault === 'certain') refuse('lacks its chain');
 

@@ -12,7 +12,7 @@ import { readRecordFile, writeRecordFile } from './record-file.ts';
 import { decodeRecord, encodeRecord, mergeRecords, type CertificateRecord } from './record.ts';
 
 const SAVE_TIMEOUT_MS = 2_000;
-/** Longer than a peer waits for its disk. */
+/** Longer than `SAVE_TIMEOUT_MS`, so that a peer whose disk hangs still answers in time. */
 const EXCHANGE_TIMEOUT_MS = 3_000;
 
 const Answer = z.object({ record: z.string(), isSaved: z.boolean() });
@@ -28,7 +28,7 @@ export interface SharedRecordParts {
   readonly send: (to: NodeId, body: string) => Promise<string>;
 }
 
-/** What a member or a majority did in an exchange. `stored` means that it answered, and saved too. */
+/** How far a member, or a majority, got in an exchange. `stored` means that it also saved the record. */
 type Reaction = 'silent' | 'answered' | 'stored';
 
 export class SharedRecord {
@@ -38,6 +38,7 @@ export class SharedRecord {
   /** `#record` as JSON. The file is up to date if `#savedText` equals it. */
   #text = encodeRecord(null);
   #savedText = this.#text;
+  /** Set while a write runs. It resolves after `SAVE_TIMEOUT_MS` even if the write hangs. */
   #saving: Promise<void> | null = null;
   #saveProblem: string | null = null;
   #isClosed = false;
@@ -86,7 +87,7 @@ export class SharedRecord {
     return JSON.stringify({ record: this.#text, isSaved } satisfies z.input<typeof Answer>);
   }
 
-  /** Saves this copy, and exchanges it with all members. Waits for each of them, but only for seconds. */
+  /** Saves this copy, and exchanges it with all members. Returns what a majority of the voters did. */
   async exchange(): Promise<Reaction> {
     const results = await Promise.all(
       this.#parts.members().map(async ({ id, role }) => ({ role, reaction: await this.#exchangeWith(id) })),
@@ -122,7 +123,7 @@ export class SharedRecord {
     });
   }
 
-  /** Resolves with whether the file is up to date. A write that hangs goes on, and no second one begins. */
+  /** Resolves with whether the file is up to date. Concurrent calls share one write. */
   async #save(): Promise<boolean> {
     const isSaved = (): boolean => this.#savedText === this.#text;
     if (this.#isClosed || isSaved()) return isSaved();
