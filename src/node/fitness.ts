@@ -3,8 +3,8 @@
  * keepalived, which moves the site's floating IP address between the machines.
  *
  * A node that is ready can still lack a valid certificate, a disk that responds, or the space for uploads.
- * Each can fail on all nodes at once, so a node steps back (fails the check) only while a ready peer ranks
- * higher. The best node thus never steps back.
+ * If every such node failed the check, one expired certificate would leave no node to serve. So a node
+ * "steps back" (fails the check) only while a ready peer has a higher rank (`rankOf`).
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,7 @@ import { LOG_RESERVE_BYTES } from '../uploads/file-folder.ts';
 export const FITNESS_PATH = '/fitness';
 
 /** keepalived asks every second, so a longer pause means that it does not run. */
-const CHECKED_WITHIN_MS = 3_000;
+const KEEPALIVED_SILENCE_MS = 3_000;
 /** Anybody can cause a check, so all checks within this time share one round of requests. */
 const ASK_EVERY_MS = 500;
 /** A check must end within a second, even if a peer is silent. */
@@ -28,7 +28,6 @@ const REPORT_VALID_MS = 3_000;
 const Report = z.object({ rank: z.number(), isReady: z.boolean(), isChecked: z.boolean() });
 type Report = z.output<typeof Report>;
 
-/** What decides a node's rank. */
 export interface Condition {
   /** Whether the site's certificate is valid. A node without a site needs none. */
   readonly hasCertificate: boolean;
@@ -49,16 +48,16 @@ export interface FitnessParts {
   readonly nowMs: () => number;
 }
 
-/** What each part adds to a rank. The certificate and the disk's speed each outweigh all that follows. */
-const WORTH = { certificate: 6, fastDisk: 3, spaceForSmallUploads: 1, spaceForLargestUpload: 1 };
-const TOP_RANK = Object.values(WORTH).reduce((sum, worth) => sum + worth);
+/** A rank is the sum of these. A certificate beats all the rest (6 > 3 + 1 + 1), and speed beats space. */
+const POINTS = { certificate: 6, fastDisk: 3, spaceForSmallUploads: 1, spaceForLargestUpload: 1 };
+const TOP_RANK = Object.values(POINTS).reduce((sum, points) => sum + points);
 
 function rankOf({ hasCertificate, isDiskSlow, freeBytes, maxUploadBytes }: Condition): number {
   return (
-    WORTH.certificate * Number(hasCertificate) +
-    WORTH.fastDisk * Number(!isDiskSlow) +
-    WORTH.spaceForSmallUploads * Number(freeBytes > LOG_RESERVE_BYTES) +
-    WORTH.spaceForLargestUpload * Number(freeBytes >= LOG_RESERVE_BYTES + maxUploadBytes)
+    POINTS.certificate * Number(hasCertificate) +
+    POINTS.fastDisk * Number(!isDiskSlow) +
+    POINTS.spaceForSmallUploads * Number(freeBytes > LOG_RESERVE_BYTES) +
+    POINTS.spaceForLargestUpload * Number(freeBytes >= LOG_RESERVE_BYTES + maxUploadBytes)
   );
 }
 
@@ -87,7 +86,7 @@ export class Fitness {
 
   /** Whether this machine's keepalived runs, and so could take the floating address. */
   get isChecked(): boolean {
-    return this.uncheckedForMs < CHECKED_WITHIN_MS;
+    return this.uncheckedForMs < KEEPALIVED_SILENCE_MS;
   }
 
   /** The reply to a peer. */
@@ -99,8 +98,7 @@ export class Fitness {
 
   /**
    * Why this node should get no users; null if no ready peer is better off.
-   * @param asker for `keepalived`, a peer counts only if its own keepalived runs. Otherwise nobody would
-   *   hold the address.
+   * @param asker for `keepalived`, a peer counts only if its own keepalived runs and can take the address.
    */
   async reasonToStepBack(asker: 'keepalived' | 'proxy'): Promise<string | null> {
     const { nowMs, others } = this.#parts;
@@ -126,8 +124,8 @@ export class Fitness {
     const atMs = this.#parts.nowMs();
     if (atMs - this.#round.atMs < ASK_EVERY_MS) return this.#round.ended;
 
-    const idle = this.#parts.others().filter((peer) => !this.#asking.has(peer));
-    const replies = Promise.all(idle.map((peer) => this.#askPeer(peer)));
+    const toAsk = this.#parts.others().filter((peer) => !this.#asking.has(peer));
+    const replies = Promise.all(toAsk.map((peer) => this.#askPeer(peer)));
     const timeout = sleep(WAIT_FOR_PEERS_MS, undefined, { ref: false });
     this.#round = { atMs, ended: Promise.race([replies, timeout]).then(() => undefined) };
     return this.#round.ended;

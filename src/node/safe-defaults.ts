@@ -1,13 +1,12 @@
 /*
- * Submits the changes of `default-changes.ts`. Until they are applied, the node serves nothing, because any
- * command could sign up a stranger or delete old messages. The leader usually makes them. A leader of release
- * 1.2.0 does not, so the other nodes step in after a moment.
+ * Replaces a chat's unsafe defaults (open sign-up, limits that delete history) before this node serves it.
+ * `default-changes.ts` builds the commands, and names the "markers": shared settings that record the job as
+ * done. The leader usually submits them. One of release 1.2.0 does not, so the other nodes soon step in.
  *
- * Only one node may have changes in flight, because a late command could undo what an operator has chosen
- * since. So the nodes take three steps:
- * 1. Each writes a "claim" to the audit log.
- * 2. The earliest claim wins, among those whose incarnation (run of the node) is still current. The log
- *    ignores the commands of any other incarnation.
+ * If two nodes submitted them, the slower one could undo what an operator has chosen in between. So:
+ * 1. Each node that finds changes due writes a "claim" to the audit log, with its incarnation (run number).
+ * 2. The earliest claim wins. A claim is void once its node has a new incarnation, as after a restart,
+ *    because the log then ignores the commands of the old one.
  * 3. The winner submits the changes. Its last command stores the markers, and ends all claims.
  */
 
@@ -24,6 +23,8 @@ import { dueChanges, operate } from './default-changes.ts';
 /** How long the other nodes leave the changes to the leader. */
 const LEADER_FIRST_MS = 1_000;
 const RETRY_MS = 200;
+/** No step is due while commands are in flight. Their outcome sets the next time. */
+const AFTER_OUTCOME = Infinity;
 /** The note of a claim's audit entry, such as `claim.n2.7=` for incarnation 7 of node n2. */
 const CLAIM = /^claim\.(.+)\.(\d+)=$/;
 
@@ -49,7 +50,6 @@ interface Claim {
 export class SafeDefaults {
   readonly #parts: SafeDefaultsParts;
   #isPending = true;
-  /** Infinity while commands are in flight. */
   #nextStepAtMs = 0;
   /** When this node had caught up, and first found changes due. */
   #dueSinceMs: number | null = null;
@@ -73,7 +73,7 @@ export class SafeDefaults {
     const claims = openClaims(machine);
     const ownClaim = claims.find((it) => it.node === self && it.incarnation === incarnation);
 
-    // A node whose claim is open must end it, even if nothing is left to do.
+    // Other nodes may be waiting behind this node's claim, so it must end that even if no change is due.
     const changes = dueChanges(machine, config);
     if (changes === null && ownClaim === undefined) return this.#finish();
     if (incarnation === null) return;
@@ -83,23 +83,23 @@ export class SafeDefaults {
       if (!isLeader() && nowMs - this.#dueSinceMs < LEADER_FIRST_MS) return;
 
       // A claim deletes a setting that does not exist, which leaves only an audit entry. `clock` dates it.
-      const claim = store([{ name: `claim.${self}.${incarnation}`, value: null }]);
+      const claim = settingsCommand([{ name: `claim.${self}.${incarnation}`, value: null }]);
       return this.#submit([{ kind: 'clock', wallTimeMs: wallTimeMs() }, claim], nowMs);
     }
     if (ownClaim !== claims[0]) return;
 
-    // Omit markers beyond the limit of shared settings. A refused command would never end the claims.
+    // Store only the markers that fit. Otherwise the command would be refused, and the claims never end.
     const freeSlots = MAX_SHARED - machine.people().sharedSettings.size;
     const value = `${machine.time.clusterMs}`;
-    const markers = store((changes?.markers ?? []).slice(0, freeSlots).map((name) => ({ name, value })));
+    const markers = (changes?.markers ?? []).slice(0, freeSlots).map((name) => ({ name, value }));
 
     // The node serves even if the rules refuse a change, such as open sign-up in a chat with guests.
-    this.#submit([...(changes?.commands ?? []), markers], nowMs, () => this.#finish());
+    this.#submit([...(changes?.commands ?? []), settingsCommand(markers)], nowMs, () => this.#finish());
   }
 
   /** Commands are applied in the order of their submission, so the last one's outcome covers all. */
   #submit(commands: readonly CommandBody[], nowMs: number, onApplied?: () => void): void {
-    this.#nextStepAtMs = Infinity;
+    this.#nextStepAtMs = AFTER_OUTCOME;
     this.#parts.submit(commands, (outcome) => {
       this.#nextStepAtMs = outcome === 'done' ? nowMs : nowMs + RETRY_MS;
       if (outcome === 'done') onApplied?.();
@@ -112,7 +112,7 @@ export class SafeDefaults {
   }
 }
 
-const store = (values: readonly { name: string; value: string | null }[]): CommandBody =>
+const settingsCommand = (values: readonly { name: string; value: string | null }[]): CommandBody =>
   operate(SAFE_DEFAULTS, { kind: 'settings', values });
 
 /** The claims that have not ended, earliest first. */
@@ -120,7 +120,7 @@ function openClaims(machine: ChatMachine): readonly Claim[] {
   let claims: Claim[] = [];
   for (const { note } of machine.people().auditLog.filter(isBookkeeping)) {
     const [, node, incarnation] = CLAIM.exec(note) ?? [];
-    // An entry that is no claim has stored the markers, which ends all earlier claims.
+    // The only other kind of entry is a winner's last command (step 3), which ends all earlier claims.
     if (node === undefined) claims = [];
     else claims.push({ node: node as NodeId, incarnation: Number(incarnation) });
   }

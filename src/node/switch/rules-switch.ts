@@ -2,9 +2,9 @@
  * Switches a cluster to the newest version of the rules (the code that decides commands), once every member
  * has run a release with that version for seven days. An operator can postpone that with a "hold".
  *
- * Each node counts its own running time on the monotonic clock, so no date can hasten or delay the switch,
- * and a failover loses nothing. The leader asks the others, saves a backup, and raises the version. That
- * backup is the only way back. It also keeps what users delete later, so it expires.
+ * Each node counts down its own seven days on the monotonic clock, and saves the count in a file (`note`).
+ * Once all have reached zero, the leader saves a backup, and raises the version. That backup is the only way
+ * back. It is deleted after a week, because it still has the messages that users delete later.
  */
 
 import type { Logger } from 'pino';
@@ -66,7 +66,6 @@ export class RulesSwitch {
   #polledAtMs: number;
   #saveAtMs: number;
   #askAtMs = 0;
-  /** What `poll` is waiting for. */
   #step: 'idle' | 'checking' | 'switching' = 'idle';
 
   constructor(parts: RulesSwitchParts) {
@@ -84,7 +83,7 @@ export class RulesSwitch {
       version,
       waitMs,
       isHeld: replica().isHeld,
-      // The counts already treat a running attempt as failed, in case it ends this process.
+      // `#attempt` records a failure in advance, in case it crashes. Do not report that while it runs.
       ...(this.#step === 'switching' ? { failure: null, retryMs: 0 } : { failure, retryMs }),
       backup: path === null ? null : { path, keepMs },
     };
@@ -114,7 +113,7 @@ export class RulesSwitch {
     try {
       if (this.#counts.keepMs === 0 && backup.isStored) await backup.remove();
 
-      // The other members are asked only once the switch is due by this node's own counts.
+      // First decide without the other members' reports, so that they are asked only when it can matter.
       if (!isLeader || nowMs < this.#askAtMs || !this.#isDueWith(new Map())) return;
       this.#askAtMs = nowMs + ASK_EVERY_MS;
       if (await this.#isDue()) await this.#attempt();
@@ -129,10 +128,10 @@ export class RulesSwitch {
     this.#saveAtMs = monotonicMs() + SAVE_EVERY_MS;
 
     const { hasCaughtUp, versionInUse } = replica();
-    const isAllOver = versionInUse >= version && !backup.isStored;
-    if (isAllOver) return note.remove();
+    const isNothingToCount = versionInUse >= version && !backup.isStored;
+    if (isNothingToCount) return note.remove();
 
-    // A replica that is catching up may not know yet that its cluster has switched, so it begins no note.
+    // A node that is still catching up may have missed the switch. It keeps a note, but creates none.
     const hasNote = this.#counts !== NOT_BEGUN;
     if (hasCaughtUp || hasNote) note.write(this.#counts);
   }
@@ -160,7 +159,7 @@ export class RulesSwitch {
     const { version, backup, raiseVersion, logger } = this.#parts;
     this.#step = 'switching';
 
-    // The pause is stored first, so that a backup which gets this node killed is not repeated at its start.
+    // Record a failure in advance. If the backup crashes this node, it then waits before it tries again.
     const { attempts } = this.#counts;
     const retryMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** attempts);
     this.#update({ attempts: attempts + 1, retryMs, failure: 'other', keepMs: KEEP_BACKUP_MS });

@@ -81,8 +81,8 @@ export function startSwitch(node: SwitchNode, httpAddress: () => string): Runnin
 function replicaReader({ node, machine, service }: SwitchNode['replication']): () => SwitchReplica {
   let hasCaughtUp = false;
   return () => {
-    // A node has caught up once the log has registered its run (incarnation), at a version that it serves.
-    // It stays so, although it loses the incarnation briefly after a long pause, so the countdown goes on.
+    // A node has caught up once the log has given it an incarnation (run number), and it serves the rules in
+    // use. A long pause briefly makes `incarnation` null again. `||=` keeps that from stopping the countdown.
     const { incarnation, role, members } = node.status();
     hasCaughtUp ||= incarnation !== null && !service.isBelowFloor;
 
