@@ -56,8 +56,8 @@ export function* withoutFilesClosedTo(
 ): Pausing<CommandBody> {
   if (account === null) return yield* keepingOnly(views, body, () => false);
 
-  // The user may have got a file in a forwarded message. `mayOpenByCopy` knows only the forwards that this
-  // node has read lately, so also check the messages that the command edits or links to.
+  // Ben may pass on a file from a room that he is not in, if Ann forwarded it to him. `mayOpenByCopy` finds
+  // only forwards that this node has read lately. So also check the messages that he edits or links to.
   const linked: number[] = [];
   forEachText(body, (text) =>
     linked.push(...Array.from(text.matchAll(MESSAGE_LINK), ([, id]) => Number(id))),
@@ -77,13 +77,13 @@ export const withoutFilesOfOthers = <Body extends CommandBody>(
   body: Body,
 ): Pausing<Body> => keepingOnly(views, body, (id) => views?.().isSentBy(bot, id) === true);
 
-/** Cuts every address that fails `isKept`. That includes missing files, so the result reveals nothing. */
+/** Cuts every address that fails `isKept`. A missing file fails too, so nobody learns which files exist. */
 function* keepingOnly<Body extends CommandBody>(
   views: (() => FileViews) | undefined,
   body: Body,
   isKept: (id: string) => boolean,
 ): Pausing<Body> {
-  // A message carries only its last addresses. Cutting all earlier ones unchecked bounds the work.
+  // Only the last `MAX_CARRIED_FILES` addresses of a message count, so earlier ones are cut without a check.
   const ids = repeatedFiles(body);
   const foreign = new Set(ids);
   for (const id of ids.slice(0, MAX_CARRIED_FILES))

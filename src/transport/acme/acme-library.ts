@@ -1,6 +1,6 @@
 /*
- * The only file that imports acme-client, and is itself loaded only for an order. The library would make its
- * requests with axios. This file sends them through `OutgoingHttps` instead, and limits their time and size.
+ * Wraps acme-client, which orders certificates. The library would make its requests with axios. This file
+ * sends them through `OutgoingHttps` instead, and limits their time and size. It is loaded only for an order.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -49,9 +49,9 @@ export function withAuthority<Result>(
 
 async function send(session: Session, url: URL, body: string | undefined) {
   const response = await session.https.request(url, {
-    // The operator has named only the directory. Any other host comes from the authority's responses.
+    // The operator chose the directory's host. No other host may reach a private address through the proxy.
     reach: url.origin === new URL(session.directory).origin ? 'any' : 'private-if-direct',
-    // A nonce may be fetched by GET too (RFC 8555 §7.2). After HEAD, undici would close the connection.
+    // The library's HEAD for a nonce becomes a GET (RFC 8555 §7.2). After HEAD, undici would disconnect.
     method: body === undefined ? 'GET' : 'POST',
     headers: body === undefined ? {} : { 'content-type': 'application/jose+json' },
     body,
@@ -62,7 +62,7 @@ async function send(session: Session, url: URL, body: string | undefined) {
   const content = await readLimited(response.body);
   if (typeof content === 'string') throw new OrderError(`${url.host} ${content}`);
 
-  // The library repeats a request whose nonce was refused, a few times.
+  // `badNonce` is the one error that goes back to the library, which then retries with a new nonce.
   const { status, headers } = response;
   const data = content.toString();
   const { type, detail } = Problem.parse(unlessFailed((): unknown => JSON.parse(data)));

@@ -45,7 +45,7 @@ export async function orderCertificate(request: AcmeOrder): Promise<string> {
   });
 }
 
-/** Asked to create an account that exists, the library would send an empty update, which Pebble refuses. */
+/** Looks the account up first. Creating it again sends an empty update, which the server Pebble refuses. */
 async function signIn(client: Client): Promise<void> {
   try {
     await client.createAccount({ onlyReturnExisting: true });
@@ -66,7 +66,7 @@ async function proveControl(client: Client, order: Order, signal: AbortSignal): 
   };
   const httpChallenge = ({ challenges }: Authorization) => challenges.find(({ type }) => type === 'http-01');
 
-  // The authority remembers a recent validation.
+  // No challenge is needed if the authority has validated this name recently.
   const first = await fetchAuthorization();
   if (first.status === 'valid') return;
 
