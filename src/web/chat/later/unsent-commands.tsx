@@ -78,8 +78,8 @@ export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandP
   const isRefused = 'why' in unsent;
   const [copyOutcome, copy] = useCopy(text);
 
-  // A retry with a past time would be refused, unless the item has that time already. A new reminder is the
-  // exception, because the session then sets it for now.
+  // The cluster refuses a time in the past, so a retry is useless then, except in two cases. An edit may keep
+  // the time that its item has. And the session delivers a late new reminder at once.
   const keepsTime = state.later.some(({ number, due }) =>
     command.startsWith(requestLine('later-change', number, due, '')),
   );
@@ -89,7 +89,8 @@ export function UnsentCommand({ unsent, state, session, onEdit }: UnsentCommandP
   const dismiss = (): void => session.sender.dismiss(unsent);
   const retry = (): void => {
     dismiss();
-    void session.command(rawLine(command), () => false);
+    const canShowRefusal = () => false;
+    void session.command(rawLine(command), canShowRefusal);
   };
 
   return (
@@ -140,7 +141,8 @@ export function RefusedTimerDialog({ timer, state, session, onClose }: RefusedTi
   const [shown] = useState(() => withShownMentions(refused.text, state.people, state.userGroups));
   const [text, setText] = useState(shown.text);
 
-  // The new command replaces the row. Otherwise a reload would leave both, and a post could go out twice.
+  // Remove the refused row at once. Otherwise a reload would list both commands, and a post could go out
+  // twice. The dialog calls the returned function when the reply arrives.
   const onSending = () => {
     session.sender.dismiss(refused);
     return (mustRestoreRow: boolean): void => {

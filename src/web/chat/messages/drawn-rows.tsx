@@ -3,9 +3,8 @@
  * ten fit on the screen. So a row is drawn only once it comes near the viewport. Until then, a `Spacer` of an
  * estimated height stands in for it and its neighbors.
  *
- * A wrong estimate must not move what the user is reading. One above the viewport cannot, because the scroll
- * position is measured from the bottom. For one below it, the browser corrects the position (scroll
- * anchoring).
+ * Replacing a spacer changes the list's height, which must not move the visible rows. Above them it cannot,
+ * because the list scrolls from the bottom. Below them, the browser makes up for it (scroll anchoring).
  */
 
 import type { JSX } from 'preact';
@@ -24,7 +23,7 @@ const OPENING_LINES = 8;
 const OPENING_MARGIN_PX = 150;
 const SPACER = '.undrawn';
 
-/** Without scroll anchoring, as in Safari, all rows are drawn, because a correction would stop a swipe. */
+/** Without it, as in Safari, all rows are drawn, because setting the position by script stops a swipe. */
 const HAS_SCROLL_ANCHORING = CSS.supports('overflow-anchor', 'auto');
 
 /** The rows that are drawn, in a list that does not draw all. */
@@ -64,14 +63,14 @@ export function useDrawnRows(
   const [isScrolled, setIsScrolled] = useState(false);
   const watchScreen = useNearness(scroller, OPENING_MARGIN_PX);
 
-  // A row that was drawn stays so, because it may have the focus or a selection. These two are refs, so that
-  // new props can add rows within the same render.
+  // A drawn row never becomes a spacer again, because it may have the focus or a selection. `ids` and
+  // `drawsAll` are refs instead of state, so that new props can add rows within the same render.
   const { current: ids } = useRef(new Set<number>());
   const drawsAll = useRef(!HAS_SCROLL_ANCHORING);
   drawsAll.current ||= needsAllRows;
   useMemo(() => openingIds(pages, firstUnread).forEach((id) => ids.add(id)), [pages, firstUnread]);
 
-  // A change of the refs between renders needs a new one.
+  // Changing a ref renders nothing, so `redraw` forces a render.
   const [drawCount, setDrawCount] = useState(0);
   const redraw = (): void => setDrawCount((count) => count + 1);
   const draw = useCallback((more: readonly number[]): void => {
@@ -98,7 +97,7 @@ export function useDrawnRows(
     if (anchor !== null) restore(anchor);
   }, [anchor]);
 
-  // Draws the spacers that are on the screen at once. `watch` reports only after a paint, which shows a gap.
+  // Replace visible spacers without waiting for `watch`, which reports them only after a gap was painted.
   useEffect(() => {
     const missing = scroller.current === null ? [] : spacersOnScreen(scroller.current).flatMap(idsOf);
     if (missing.length > 0) draw(missing);

@@ -25,10 +25,10 @@ export function withoutEarlierSources(text: string): string {
   const authors: string[] = [];
 
   const lines = text.split('\n').map((line) => {
-    // Quoting has put a word joiner after each `@`, also within names. The next quote adds it again.
+    // Quoting put an invisible U+2060 after each `@`. Remove it to compare names. The new quote restores it.
     const [, marks = '', rest = ''] = MARKS.exec(line.replaceAll('@\u2060', '@')) ?? [];
 
-    // The parts alternate: text, link, text. So each text but the last precedes a link.
+    // `split` returns text, link, text, and so on. The text before a link may end with an author and a room.
     const parts = rest
       .split(LINK)
       .map((part, at, all) => (at % 2 === 0 && at < all.length - 1 ? withoutSource(part, authors) : part));
@@ -60,12 +60,12 @@ function withoutRoom(text: string): string {
   return roomStart === -1 || before.endsWith('**') ? text : text.slice(0, roomStart);
 }
 
-/** Hides the name with which a quoted action begins, even if the quote was cut within that name. */
+/** Turns the quoted action `Ann waves` into `… waves`, if Ann is among the authors. */
 function withoutActor(line: string, authors: readonly string[]): string {
   const actor = authors.findLast((name) => line.startsWith(`${name} `));
   if (actor !== undefined) return OMITTED + line.slice(actor.length);
 
-  // `Ann Lee waves` may have been cut to `Ann …`, and again to `Ann … …`.
+  // A quote may end within the name: `Ann Lee waves` was cut to `Ann …`, or twice to `Ann … …`.
   const beforeCut = line.replace(/(?<! …)(?: …)+$/u, '');
   return beforeCut !== line && authors.some((name) => name.startsWith(beforeCut)) ? OMITTED : line;
 }

@@ -1,6 +1,6 @@
 /*
- * The summaries behind the "3 replies" button below a message. The loaded lines usually reach the newest one,
- * so they include all replies to them, which the page counts. Where it may lack some, it asks a node.
+ * The summaries behind the "3 replies" button below a message. The page has usually loaded every line after
+ * that message, so it counts the replies itself. Where it may lack some, it asks a node.
  *
  * A line's `about` is the ID of the message that it replies to, or 0. A comment is a reply that appears only
  * in its thread.
@@ -13,7 +13,7 @@ import { firstId, isReply, lastId, type Page, type ReplySummaries, type ReplySum
 import type { IdRange } from './reloading.ts';
 import { lastOrphanReply } from './threads.ts';
 
-/** The range of the shown lines whose threads may have more replies than the page finds; null if none. */
+/** The IDs of the messages whose summaries must come from a node; null if the page can count them all. */
 export function rangeForNode({ pages, older, excerpt }: Conversation): IdRange | null {
   // An excerpt is old history, shown after a jump. Its replies may be among the unloaded lines after it.
   if (excerpt !== null) return { first: firstId(excerpt.pages) ?? 0, last: lastId(excerpt.pages) ?? 0 };
@@ -21,7 +21,7 @@ export function rangeForNode({ pages, older, excerpt }: Conversation): IdRange |
   const hasHistory = older !== 'unknown';
   if (!hasHistory) return null;
 
-  // A thread may continue through a reply that is hidden from the user.
+  // If a reply's parent is hidden from the user, the reply may belong to the thread of any earlier message.
   const first = firstId(pages) ?? 0;
   const last = lastOrphanReply({ pages }, first);
   return last === 0 ? null : { first, last };
@@ -91,7 +91,7 @@ function summarize(replies: readonly PlacedReply[], me: string): ReplySummary {
   const lines = replies.map(({ line }) => line);
   const newestFirst = [...new Set(lines.map(({ from }) => from).toReversed())];
 
-  // The user's reply counts as reading the earlier ones, unless they wrote it without having seen them.
+  // A last reply by the user means that they have read the thread, unless it crossed one they had not seen.
   const last = lines.findLast(({ isCrossed }) => !isCrossed);
   const isOthersComment = last?.isComment === true && keyOf(last.from) !== keyOf(me);
 

@@ -44,7 +44,7 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
     setSearch((before) => ({ query: keepsQuery ? before.query : '', isShown: false }));
   };
 
-  /** Ends this entry's search, for a link to the covered view. The browser makes no new entry for that. */
+  /** Hides the results when the user opens the view that they cover. The address stays the same then. */
   const uncover = (): void => {
     if (historyEntry().search) updateHistoryEntry({ search: null });
     followEntry();
@@ -56,7 +56,7 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
     const onPopState = (): void => {
       if (storedQuery(account) !== '' || location.hash === covered.current) followEntry();
     };
-    // The page dispatches the event itself when a shortcut opens a conversation, even the covered one.
+    // A shortcut that opens a conversation dispatches this event itself, so `isTrusted` is false.
     const onHashChange = ({ isTrusted }: Event): void => (isTrusted ? followEntry() : uncover());
 
     addEventListener('popstate', onPopState);
@@ -84,7 +84,7 @@ export function useSearch(account: string, isAtList: () => boolean): Search {
     if (opensElsewhere || !isInPage || click.defaultPrevented) return;
     if (link.hash === location.hash) return search.isShown ? uncover() : undefined;
 
-    // The entry of an ended search only repeats the previous one, so the next view takes its place.
+    // After an ended search, two entries show the same view. Replace this one, or Back would show it twice.
     const { search: stored, thread } = historyEntry();
     const isEndedSearch = stored === null && thread === undefined;
     if (!isEndedSearch) return;
@@ -102,14 +102,14 @@ function storedQuery(account: string): string {
 }
 
 /**
- * A new search adds an entry. Ending it does not go back, because the browser would do so only later, when
- * the user may have typed on or followed a link.
+ * A new search adds a history entry, and ending it stores null there. `history.back()` would not do, because
+ * it takes effect later, when the user may have typed more or followed a link.
  */
 function storeSearch(search: { readonly account: string; readonly query: string } | null): void {
   const entry = historyEntry();
   if (search === null && entry.search === undefined) return;
 
-  // Closing a thread goes back by one entry, so a search shares the thread's.
+  // With a thread open, reuse its entry. Closing the thread goes back by only one entry.
   if (entry.search !== undefined || entry.thread !== undefined) updateHistoryEntry({ search });
   else history.pushState({ search }, '');
 }

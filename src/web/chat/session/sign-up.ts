@@ -1,7 +1,7 @@
 /*
  * The steps that follow the creation of an account: its display name, the default rooms, and its email
- * address. The browser saves no command with a password, so a reload loses the reply to a sign-up. It keeps a
- * record of the sign-up instead, and the next sign-in finishes that.
+ * address. A reload during the sign-up would skip them, because a command with a password is never saved for
+ * a retry. So the page stores a `SignUpRecord` first, and the next sign-in runs the steps (`resumeSignUp`).
  */
 
 import { DAY_MS } from '../../../base/units.ts';
@@ -51,8 +51,8 @@ function save(record: SignUpRecord | null): void {
 
 /**
  * Records a sign-up that is about to be sent.
- * @returns the function to call after a refusal. It restores the earlier record, because a name may be taken
- *   by the user's own first attempt.
+ * @returns the function to call after a refusal. It restores the earlier record, because "name taken" may
+ *   mean that the user's own interrupted attempt has succeeded.
  */
 export function recordSignUp({ account, displayName, mail = '' }: NewAccount): () => void {
   const earlier = interruptedSignUp();
@@ -67,7 +67,7 @@ export async function welcome(
 ): Promise<SignInOutcome> {
   const account = session.state.value.account?.name ?? '';
 
-  // The commands go out together. The client saves them, so they need the record no longer.
+  // The client saves these commands and resends them after a reload, so the record can be deleted at once.
   const lines = [
     ...(displayName === '' ? [] : [requestLine('profile', 'name', displayName)]),
     requestLine('welcome'),
@@ -80,7 +80,7 @@ export async function welcome(
   // The profile may have been loaded before the change, and the notice may have been missed.
   await Promise.all([session.people.refresh(account), session.lists.load()]);
 
-  // Joining sets the read mark, so the room that was joined first has the lowest one.
+  // Find the room that was joined first. Joining marks a room as read, so it has the lowest `readUpTo`.
   const [first] = joinedRooms(session).toSorted((a, b) => a.readUpTo - b.readUpTo);
   return { kind: 'welcomed', room: first?.name ?? null };
 }
@@ -97,9 +97,9 @@ async function confirmAddress(session: ChatSession, account: string, mail: strin
 /**
  * Finishes an interrupted sign-up of the account that has just signed in, if there is one.
  *
- * The lost reply may have said that the name is taken, and its owner may then use the same browser. So an
- * account that is already set up stays as it is. And the address is asked for again, because whoever has
- * typed it could reset the owner's password.
+ * The record may be a stranger's: Eve tried the taken name "ann", and now Ann signs in with that browser. So
+ * an account that is already set up stays as it is. The email address is always asked for again, because
+ * Eve's would let her reset Ann's password.
  */
 export async function resumeSignUp(session: ChatSession): Promise<SignInOutcome> {
   const account = session.state.value.account?.name ?? '';

@@ -1,6 +1,6 @@
 /*
- * Looks at the text before and after a typed time for a sign that it was understood only in part. A doubt too
- * many costs the user a click, but a missing one stores a wrong time. All texts are without accents.
+ * Detects a typed time that was read only in part, such as "Friday" in "before Friday". When in doubt, the
+ * user picks the time by hand, which is better than a wrong one. The texts arrive here without accents.
  */
 
 import { AFTER, ANYWHERE, AT_EDGE, BEFORE, EVENING } from './doubtful-words.ts';
@@ -11,7 +11,7 @@ const CONTINUES_TIME = new RegExp(String.raw`^[\s,(]*(?:${AFTER})(?![\w'])`, 'i'
 const TIME_WORD = wholeWords({ source: ANYWHERE });
 const EVENING_WORD = wholeWords({ source: EVENING });
 
-/** Whether the words about time probably go beyond those that were read. */
+/** Whether the text before or after the recognized time probably says more about that time. */
 export function isDoubtful(before: string, after: string, grammars: readonly Grammar[]): boolean {
   // As in "tomorrow's agenda", or "3pm-ish".
   const isPartOfWord = /[^\s,(]$/.test(before) || !/^[,.:;!?)]*(?:\s|$)/.test(after);
@@ -29,9 +29,9 @@ export function isDoubtful(before: string, after: string, grammars: readonly Gra
     const words = text.toLowerCase().match(/[a-z]+/g) ?? [];
     return [...words.slice(0, 1), ...words.slice(-1)];
   });
-  const timeWord = new RegExp(`^(?:${AT_EDGE}|${grammars.map((it) => it.homonyms.source).join('|')})$`);
+  const edgeTimeWord = new RegExp(`^(?:${AT_EDGE}|${grammars.map((it) => it.homonyms.source).join('|')})$`);
   const dayNames = grammars.flatMap((it) => it.spellings.split(' '));
-  return edgeWords.some((word) => timeWord.test(word) || dayNames.some((it) => isTypoOf(word, it)));
+  return edgeWords.some((word) => edgeTimeWord.test(word) || dayNames.some((it) => isTypoOf(word, it)));
 }
 
 /** Whether the text suggests another hour than the one that would be assumed. */
