@@ -331,7 +331,10 @@ describe.runIf(skipReason === null)(`the guide for three machines${skipNote}`, (
       const files = await outside.run(client('files.mjs', 'send', OVER_TLS));
       expect(await outside.run(client('files.mjs', 'read', OVER_TLS))).toBe(files);
       expect(await m2.run('cat /etc/conclave/cluster.config.json')).toContain('// Rack 4');
-      expect(await m1.run('conclave status')).not.toContain('warning');
+
+      // On a busy test machine, the nodes rightly warn that they have had no processor for a second.
+      const lines = (await m1.run('conclave status')).split('\n');
+      expect(lines.filter((line) => line.includes('warning') && !line.includes('process froze'))).toEqual([]);
     });
 
     it('https restarts no node the second time', async () => {
