@@ -31,6 +31,8 @@ export function readWithHeader(rows: readonly Row[]): Entries | null {
     emailColumns.has(column) ? cell !== '' : nameColumns.has(column) && isMailAddress(cell);
 
   const spareColumns = new Set(columnsWhere(header, headings.isSpare));
+  const startsWithText = body.some(({ cells: [first = ''] }) => first !== '' && !first.includes('@'));
+
   return body.map((row) => {
     const { line, cells, text } = row;
 
@@ -41,7 +43,14 @@ export function readWithHeader(rows: readonly Row[]): Entries | null {
     // A spare column, such as "E-mail 2 Address", counts only if the row has no recipient before it.
     const filled = columnsWhere(row, isRecipient);
     const used = filled.filter((column, index) => index === 0 || !spareColumns.has(column));
-    return { line, entry: readPerson(row, used) };
+    const entry = readPerson(row, used);
+
+    // Below `Sales,ann@example.com`, the line `bob@example.com,cy@example.com` is two people, and not a row.
+    const [first = ''] = cells;
+    const isSeries = startsWithText && first !== '' && cells.every((it) => it === '' || isMailAddress(it));
+    if (isSeries && typeof entry === 'string' && !isSameAddress(first, entry))
+      return { line, entry: { text, problem: 'has several' } };
+    return { line, entry };
   });
 }
 

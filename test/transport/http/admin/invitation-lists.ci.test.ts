@@ -181,6 +181,7 @@ describe('an entry without exactly one address', () => {
     ['ben.example.com, Bob <bob@>', '"ben.example.com" is not one'],
     ['Ann\tann@\t\nBob\tbob@\t\nBen\t\tboss@', 'line 3: "Ben" is not one'],
     ['Name,Email\nLee, Ann,ann@', 'line 2'],
+    ['Dept,Email\nSales,ann@\nbob@,cy@', 'line 3: "bob@example.com, cy@example.com" has several'],
     ['Name,Email\nann@,bob@', 'line 2: "ann@example.com; bob@example.com" has several'],
     ['Name  Email\n----  -----\nAnn   ann@', 'line 3: "Ann ann@example.com" has stray text'],
     ['Name;Email\nJo;j\ufffdrg@', 'line 2: "j?rg@example.com" cannot be read, because the file is not UTF-8'],
