@@ -28,11 +28,14 @@ export async function switchSite<Result>(
   site: Site | undefined,
   finish: () => Promise<Result>,
 ): Promise<Result> {
+  // All edits come first, so that a file that cannot be edited stops the command before any restart.
+  const edits = machines.map((machine) => ({ machine, text: editedText(machine.config, site) }));
+
   const touched: SiteMachine[] = [];
   try {
-    for (const machine of machines) {
+    for (const { machine, text } of edits) {
       touched.push(machine);
-      changeSite(machine, site);
+      changeSite(machine, site, text);
     }
     return await finish();
   } catch (error) {
@@ -47,13 +50,16 @@ export async function switchSite<Result>(
   }
 }
 
-/** Edits a machine's configuration, and restarts its node as soon as the cluster can spare it. */
-function changeSite({ host, status, config }: SiteMachine, site: Site | undefined): void {
-  const { file, text: oldText = '' } = config;
+function editedText({ file, text: oldText = '' }: ClusterConfig, site: Site | undefined): string {
   const text = withSite(oldText, site);
   // Throws if the edit has made the file invalid.
   resolveConfig(text, file);
+  return text;
+}
 
+/** Writes a machine's new configuration, and restarts its node as soon as the cluster can spare it. */
+function changeSite({ host, status, config }: SiteMachine, site: Site | undefined, text: string): void {
+  const { file, text: oldText = '' } = config;
   if (config.site?.address !== site?.address) stopAddress(host, config.site);
   if (text !== oldText) write(host, file, text);
 
