@@ -246,7 +246,7 @@ export const VERSIONS = [
   {
     version: 13,
     snapshotFormat: 15,
-    isReleased: false,
+    isReleased: true,
     features: [
       'recentSignIns', // Changing an account's credentials, or deleting it, always needs a recent sign-in.
       'chosenUsers', // Single sign-on creates accounts only once an operator has chosen whom it admits.

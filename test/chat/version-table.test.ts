@@ -25,6 +25,7 @@ const RELEASED = [
   { version: 10, format: 12 },
   { version: 11, format: 13 },
   { version: 12, format: 14 },
+  { version: 13, format: 15 },
 ];
 
 function chatUnder(version: number): Chat {
