@@ -5,7 +5,7 @@ import { accountIndex, clientKey, messageId } from '../../../src/chat/ids.ts';
 
 export const KEY = '00112233445566778899aabbccddeeff';
 export const AT_MS = Date.UTC(2026, 0, 31, 12);
-const CHECKED = {
+export const CHECKED = {
   kind: 'checked',
   account: accountIndex(300),
   credentialVersion: 2,

@@ -22,7 +22,7 @@ const unchanged = (machine: ChatMachine) => machine;
 const keyOf = (digit: string) => clientKey(digit.repeat(32));
 
 /** Starts a chat in which ann, bob and eve are the accounts 1 to 3, and are in bob's room #ops. */
-function start(beforeStep: typeof unchanged, version = 12, limits: Partial<ChatLimits> = {}) {
+export function start(beforeStep: typeof unchanged, version = 12, limits: Partial<ChatLimits> = {}) {
   const chat = new Chat(limits, { version });
   const signUp = (name: string) => chat.createUser(name, n1, 'hash');
   const [ann, bob, eve] = [signUp('ann'), signUp('bob'), signUp('eve')];
