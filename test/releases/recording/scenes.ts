@@ -1,6 +1,7 @@
 /*
  * Scenes reach the differences between versions that random commands rarely do. Each is recorded under the
- * last version without its feature, under all later ones, and once with an upgrade at `chat.upgrade()`.
+ * last version without its feature, and under all later ones. For the first two of these versions, it is also
+ * recorded with an upgrade to them at `chat.upgrade()`, which reaches a feature's migration.
  *
  * A scene expects nothing. `early-features.deep.test.ts` proves that it reaches its feature.
  */
@@ -12,6 +13,7 @@ import { collect, create, login, send } from '../../chat/harness.ts';
 import { SEED, codeAt } from '../../support/authenticator.ts';
 import type { Log } from '../recorded-logs.ts';
 import { ScriptedChat } from './scripted-chat.ts';
+import { VERSION_13_SCENES } from './scenes-13.ts';
 
 type Import = Extract<CommandBody, { readonly kind: 'bring' }>;
 
@@ -442,6 +444,8 @@ const SCENES: Partial<Record<ReplayedFeature, (chat: ScriptedChat) => void>> = {
     chat.upgrade();
     chat.chat.do(third, login('eve123'));
   },
+
+  ...VERSION_13_SCENES,
 };
 
 /** Returns the scenes that end under this version. */
@@ -461,6 +465,6 @@ export function sceneLogs(version: number): readonly Log[] {
     if (version < since - 1) return [];
 
     const log = logFrom(version, `the scene of ${feature}`);
-    return version === since ? [log, logFrom(version - 1, `${log.title}, with an upgrade`)] : [log];
+    return version <= since ? [log, logFrom(version - 1, `${log.title}, with an upgrade`)] : [log];
   });
 }
