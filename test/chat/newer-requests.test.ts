@@ -1,6 +1,6 @@
 /*
- * A node refuses what belongs to a version above its cluster's. No such version may exist, so these tests
- * make one up, and move a command, a query and an option of a command into it.
+ * A node refuses what belongs to a version above its cluster's. That version may add no requests, so these
+ * tests move a command, a query and an option of a command into it.
  */
 
 import { describe, expect, it, vi } from 'vitest';
@@ -11,17 +11,16 @@ import type * as Topic from '../../src/chat/commands/rooms/topic.ts';
 import { RULES, rulesOfVersion, type Rules } from '../../src/chat/versions.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 
-const { NEWEST, VERSION_WITH } = await vi.hoisted(() => import('../../src/chat/version-table.ts'));
+const { FLOOR } = await vi.hoisted(() => import('../../src/chat/version-table.ts'));
 
 vi.mock('../../src/chat/commands/messages/unpin.ts', async (importOriginal) => {
   const { unpin } = await importOriginal<typeof Unpin>();
   const protocol = { ...unpin.protocol, help: 'a made-up command' };
-  return { unpin: { ...unpin, protocol, sinceVersion: NEWEST + 1 } };
+  return { unpin: { ...unpin, protocol, sinceVersion: FLOOR + 1 } };
 });
 
 vi.mock('../../src/chat/commands/messages/pins.ts', async (): Promise<typeof Pins> => {
   const { defineQuery } = await import('../../src/chat/views/query.ts');
-  Object.assign(VERSION_WITH, { madeUp: NEWEST + 1 });
   return {
     pins: defineQuery('pins', {
       syntax: 'pins|with',
@@ -37,7 +36,7 @@ vi.mock('../../src/chat/commands/messages/pins.ts', async (): Promise<typeof Pin
 vi.mock('../../src/chat/commands/rooms/topic.ts', async (importOriginal) => {
   const { topic } = await importOriginal<typeof Topic>();
   const extension = {
-    sinceVersion: NEWEST + 1,
+    sinceVersion: FLOOR + 1,
     isUsedBy: (body: { readonly topic: string }) => body.topic === 'new',
     ifUnsupported: 'that topic needs an upgrade',
     helpRow: { line: 'topic|#room|new', help: 'a made-up option' },
@@ -45,7 +44,8 @@ vi.mock('../../src/chat/commands/rooms/topic.ts', async (importOriginal) => {
   return { topic: { ...topic, extensions: [extension] } };
 });
 
-const UPGRADED = [...RULES, rulesOfVersion(NEWEST + 1)];
+const AT_FLOOR = RULES.slice(0, FLOOR);
+const UPGRADED = [...AT_FLOOR, rulesOfVersion(FLOOR + 1)];
 
 /** Sends the line as the owner of #den, in a cluster with the last of these rules. */
 function replyUnder(rules: readonly Rules[], line: string): string {
@@ -61,12 +61,12 @@ describe('a request of a version above the floor', () => {
     ['a query', 'pins|#den', '"pins" is no command', 'a made-up answer'],
     ['an option', 'topic|#den|new', 'that topic needs an upgrade', 'you set the topic'],
   ])('is refused until the upgrade, if it is %s', (_what, line, before, after) => {
-    expect(replyUnder(RULES, line)).toContain(before);
+    expect(replyUnder(AT_FLOOR, line)).toContain(before);
     expect(replyUnder(UPGRADED, line)).toContain(after);
   });
 
   it('is refused only for the moment while the cluster starts', () => {
-    const pipe = new PipeHarness({}, {}, RULES, undefined, [], { isStarting: () => true });
+    const pipe = new PipeHarness({}, {}, AT_FLOOR, undefined, [], { isStarting: () => true });
     expect(pipe.connect().send('#x|unpin|17')).toEqual([
       expect.stringMatching(/^#x\|unavailable\|.*still starting/),
     ]);
@@ -76,24 +76,24 @@ describe('a request of a version above the floor', () => {
     const upgrade = vi.spyOn(ChatMachine.prototype, 'behaviourChanged').mockReturnValueOnce();
     const pipe = new PipeHarness({}, {}, UPGRADED);
     upgrade.mockRestore();
-    pipe.cluster.machine.behaviourChanged(NEWEST);
+    pipe.cluster.machine.behaviourChanged(FLOOR);
 
     const connection = pipe.connect();
     connection.sendRaw('#x|unpin|17\n');
     pipe.n1.turn();
-    pipe.cluster.machine.behaviourChanged(NEWEST + 1);
+    pipe.cluster.machine.behaviourChanged(FLOOR + 1);
 
     // Only the command's own rule asks for a login.
     expect(connection.send()).toEqual([expect.stringMatching(/^#x\|denied\|/)]);
   });
 
   it('does not affect the older forms of its command', () => {
-    expect(replyUnder(RULES, 'topic|#den|old')).toContain('you set the topic');
+    expect(replyUnder(AT_FLOOR, 'topic|#den|old')).toContain('you set the topic');
   });
 
   it('appears in the help only after the upgrade', () => {
     const madeUpRows = (rules: readonly Rules[]) => replyUnder(rules, 'help').match(/made-up \w+/g);
-    expect(madeUpRows(RULES)).toBeNull();
+    expect(madeUpRows(AT_FLOOR)).toBeNull();
     expect(madeUpRows(UPGRADED)).toEqual(['made-up option', 'made-up command', 'made-up query']);
   });
 });

@@ -269,6 +269,7 @@ describe('an import that finds an account with the other role', () => {
   const NEWER = slack(
     [
       channel('general', 'ann ben'),
+      channel('lunch', 'ann ben'),
       channel('board', 'ann ben', PRIVATE),
       channel('layoffs', 'ben ann', PRIVATE),
       channel('dm', 'ann ben', { is_im: true }),
@@ -276,8 +277,10 @@ describe('an import that finds an account with the other role', () => {
     messageIn('dm', 'ann'),
   );
 
+  /** As a guest, ben leaves the welcome room #general, and keeps #lunch. */
   async function importAndMakeGuest(): Promise<void> {
-    await runImport(slack([channel('general', 'ann ben'), channel('board', 'ann', PRIVATE)]), {});
+    const open = [channel('general', 'ann ben'), channel('lunch', 'ann ben')];
+    await runImport(slack([...open, channel('board', 'ann', PRIVATE)]), {});
     asOperator({ kind: 'make-guest', name: 'ben' });
   }
 
@@ -289,14 +292,14 @@ describe('an import that finds an account with the other role', () => {
         /no further rooms or conversations: ben\n.*--as-guests ben\./,
       );
       await runImport(NEWER, choices);
-      expect([roomsOf('ben'), ownerOf('#layoffs')]).toEqual([['#general'], 'ann']);
+      expect([roomsOf('ben'), ownerOf('#layoffs')]).toEqual([['#lunch'], 'ann']);
     },
   );
 
   it('gives that guest the conversations of the export if --as-guests names them', async () => {
     await importAndMakeGuest();
     await runImport(NEWER, { asGuests: ['ben'] });
-    expect(roomsOf('ben')).toEqual(['#board', '#general', '#layoffs', 'ann ben']);
+    expect(roomsOf('ben')).toEqual(['#board', '#general', '#layoffs', '#lunch', 'ann ben']);
     expect([guests(), ownerOf('#layoffs')]).toEqual([['ben'], 'ann']);
   });
 

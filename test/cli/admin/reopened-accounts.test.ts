@@ -9,7 +9,7 @@ import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { operatedChat } from '../../transport/http/admin/operated-chat.ts';
 
 const SAVED_MS = Date.parse('2026-12-01');
-const PROVIDER = { issuer: 'https://id.example', client: 'chat', secret: '', name: '', only: '' } as const;
+const PROVIDER = { issuer: 'https://id.example', client: 'chat', secret: '', name: '', only: 'a=b' } as const;
 
 /** A sign-on lasts 30 days. When the chat is saved, ann's last one was 40 days ago, lee's 20, and kim's 0. */
 function savedChat(login: 'on' | 'off'): SavedChat {

@@ -113,7 +113,8 @@ describe("an administrator's role", () => {
 
   it('does not pass to a later account of the same name', () => {
     chat.operate({ kind: 'delete', name: 'ann' });
-    chat.open('ann', '1|ann|secret');
+    chat.operate({ kind: 'add', name: 'ann', passwordHash: 'hash of once', forMs: 1e9 });
+    chat.open('ann', '0|ann123|once|secret');
 
     expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
     expect(chat.list('ben', 'administration')).toEqual(['[0 entries]']);

@@ -105,9 +105,9 @@ describe('logins', () => {
     chat.connect().send('1|ann|old');
     const person = chat.connect();
     person.sendRaw('0|ann123|new\n');
-    // Delete the account and recreate it with another password before the check finishes.
+    // The password changes before the check finishes.
     const other = chat.connect();
-    other.sendRaw('0|ann123|old\n5|ann123\n1|ann|new\n');
+    other.sendRaw('0|ann123|old\npassword|old|new\n');
 
     const [check] = chat.n1.output.passwords.splice(0, 1);
     chat.settle();

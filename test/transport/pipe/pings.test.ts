@@ -8,7 +8,7 @@ import { DEFAULT_PIPE_OPTIONS } from '../../../src/transport/pipe/pipe-context.t
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const OK = '!hello|ok|Hello';
-const CLIENTS_PER_ACCOUNT = 8;
+const CLIENTS_PER_ACCOUNT = 12;
 
 const hello = (name: string, floor = 1, kind = '|device'): string =>
   `hello|${name.padEnd(22, '-')}|${floor}${kind}`;
@@ -121,21 +121,21 @@ describe('a ping at a node that is cut off', () => {
 
 describe("pings near an account's limit of clients", () => {
   it.each([
-    [6, 0],
-    [7, 1],
-    [8, 1],
-  ])('with %i of 8 connected, cost %i commands', (connected, commands) => {
+    [9, 0],
+    [10, 1],
+    [12, 1],
+  ])('with %i of 12 connected, cost %i commands', (connected, commands) => {
     expect(withDevices(...numbered(connected)).send('d0')).toEqual({ replies: [OK], commands });
   });
 
   it('are free if enough of the clients are disconnected, because those are evicted first', () => {
-    const { devices, send } = withDevices(...numbered(8));
-    for (const name of ['d6', 'd7']) devices.get(name)!.drop();
+    const { devices, send } = withDevices(...numbered(12));
+    for (const name of ['d9', 'd10', 'd11']) devices.get(name)!.drop();
     expect(send('d0').commands).toBe(0);
   });
 
-  // The silent device is dead, but its node has not noticed. With 7, two logins follow in a row.
-  it.each([7, 8])('make a login evict the silent one of %i devices, and no older live one', (count) => {
+  // The silent device is dead, but its node has not noticed. With 11, two logins follow in a row.
+  it.each([11, 12])('make a login evict the silent one of %i devices, and no older live one', (count) => {
     const { logIn, send, evicted } = withDevices(...numbered(count));
     for (const name of numbered(count)) if (name !== 'd5') send(name);
 

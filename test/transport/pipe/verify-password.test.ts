@@ -13,14 +13,14 @@ describe('verify', () => {
     chat = new AdministeredChat(['ann']);
   });
 
-  it("accepts only the account's own password, and changes nothing", () => {
+  it("accepts only the account's own password, and stores nothing for another", () => {
     chat.type('ann', `app|irssi|${APP_PASSWORD}`, `pass|${APP_PASSWORD}`);
     const before = chat.harness.cluster.machine.stateHash();
 
     for (const line of ['verify', 'verify|', 'verify|wrong', `verify|${APP_PASSWORD}`])
       expect(chat.type('ann', line)).toContain(WRONG);
-    expect(chat.type('ann', 'verify|secret')).toBe(RIGHT);
     expect(chat.harness.cluster.machine.stateHash()).toBe(before);
+    expect(chat.type('ann', 'verify|secret')).toBe(RIGHT);
   });
 
   it('needs a login, but no password for an open account', () => {

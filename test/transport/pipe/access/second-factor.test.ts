@@ -284,8 +284,8 @@ describe.each(['mail|new@example.com', 'mail|'])('%s', (line) => {
     expect(afterMinutes(9, desk.must(signIn()))).toBe('ok');
   });
 
-  it('needs none without either', () => {
-    chat = new GuardedChat();
+  it('needs none without either, under version 12', () => {
+    chat = new GuardedChat(12);
     expect(afterMinutes(60, chat.caller().must(ANN))).toBe('ok');
   });
 });

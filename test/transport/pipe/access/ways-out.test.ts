@@ -82,6 +82,12 @@ const reset = (flags: Parameters<GuardedChat['reset']>[0]): WayOut => ({
   },
 });
 
+/** Gives ann's name to a new account. Only an operator can, while the name is reserved. */
+function createAgain(chat: GuardedChat): void {
+  chat.operate({ kind: 'add', name: 'ann', passwordHash: 'hash of once', forMs: DAY_MS });
+  chat.caller().must('0|ann123|once|another');
+}
+
 const WAYS_OUT: Record<string, WayOut> = {
   'nothing, as a control': { file: '', run: () => null, spares: THINGS },
   'users logout': {
@@ -110,10 +116,16 @@ const WAYS_OUT: Record<string, WayOut> = {
     file: 'operator/delete',
     run({ chat }) {
       chat.operate({ kind: 'delete', name: 'ann' });
-      chat.caller().must('1|ann|another');
+      createAgain(chat);
     },
   },
-  'deleting the own account': { file: '', run: ({ own }) => own.must('5|ann123', '1|ann|another') },
+  'deleting the own account': {
+    file: '',
+    run({ chat, own }) {
+      own.must('5|ann123');
+      createAgain(chat);
+    },
+  },
   'a password change': {
     file: 'commands/accounts/change-password',
     run: ({ own }) => own.must('password|secret|changed'),

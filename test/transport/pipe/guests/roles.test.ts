@@ -8,6 +8,8 @@ import { CODE, ChatWithGuests, namesOf, post, pushedDuring, rowsOf } from './cha
 let chat: ChatWithGuests;
 beforeEach(() => {
   chat = new ChatWithGuests();
+  // #general is the default welcome room, which takes no guests.
+  chat.operate({ kind: 'welcome', rooms: '' });
 });
 
 const roomLine = (room: string, caller = chat.ann): string => rowsOf(caller, `rooms|${room}`).join();

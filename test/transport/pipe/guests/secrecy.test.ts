@@ -223,6 +223,7 @@ describe("mistakes that other chats have made with guests' access", () => {
   });
 
   it('an open room cannot be joined by its name, not even after leaving it', () => {
+    chat.operate({ kind: 'welcome', rooms: '' });
     expect(chat.gus.ask('join|#general')).toBe('no-room');
     chat.ann.must('add|#general|gus');
     chat.gus.must('leave|#general');

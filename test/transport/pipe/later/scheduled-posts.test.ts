@@ -63,7 +63,7 @@ describe('a scheduled post', () => {
     ['archived', '#ops', ['room|#ops|writes|nobody']],
     ['read-only', '#ops', ['room|#ops|writes|operators']],
     ['blocked', 'bob', ['block|ann']],
-    ['no-recipient', 'bob', ['5|bob123', '1|bob|secret']],
+    ['no-recipient', 'bob', ['5|bob123']],
   ])('fails as %s to %s after %j, keeps its text, and stops repeating', (reason, to, linesOfBob) => {
     const chat = chatWithPost(DAILY, to);
     chat.bob.must(...linesOfBob);
@@ -75,6 +75,16 @@ describe('a scheduled post', () => {
       { status: 'failed', to, failure: { reason, due: NINE }, text: 'hello' },
     ]);
     expect(chat.textsBy('RemindServ').map(builtInMessageIn)).toEqual([{ kind: 'failed', to, reason }]);
+    expect(chat.textsBy('ann')).toEqual([]);
+  });
+
+  it("does not reach the next holder of its recipient's name", () => {
+    const chat = chatWithPost(DAILY, 'bob');
+    chat.bob.must('5|bob123');
+    chat.operate({ kind: 'add', name: 'bob', passwordHash: 'hash', forMs: DAY_MS });
+
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.items()).toMatchObject([{ status: 'failed', failure: { reason: 'no-recipient' } }]);
     expect(chat.textsBy('ann')).toEqual([]);
   });
 
