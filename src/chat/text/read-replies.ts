@@ -1,6 +1,6 @@
 /*
  * The texts of the server's replies that clients parse, each with its only parser. Refusals are in
- * `refusals.ts`. docs/reference/protocol.md quotes these texts, so they never change.
+ * `refusals.ts`. Released clients parse these texts too, so they never change.
  */
 
 import { idOfName } from './account-ids.ts';

@@ -1,7 +1,7 @@
 /*
  * The one gate between views and stored messages. A `MessageReader` is bound to an account, and returns only
  * what `visibility.ts` lets that account see. The linter keeps all other views away from the store, except
- * for those named in docs/architecture.md.
+ * for those named in test/package/layers.ci.test.ts.
  *
  * A "line" is one item of a conversation's history, and a "text" is a line that is a message. The IDs of a
  * conversation's lines are not secret, so views take them from `state.conversations.lines`. A line's "head"

@@ -4,8 +4,8 @@
  * also omits open rooms (`disclosure.ts`), and renames or omits strangers (`acquaintances.ts`).
  *
  * The guest sends every request of a logged-in user about a hidden room and about a stranger. The test calls
- * every view for it, and compares every notice. It leaves out the requests that SECURITY.md lists as able to
- * confirm a guess: `1`, `register`, `0`, `4`, `5`, `mail` and `profile|name`.
+ * every view for it, and compares every notice. It leaves out the requests that can confirm a guess, as
+ * docs/reference/security.md lists them: `1`, `register`, `0`, `4`, `5`, `mail` and `profile|name`.
  *
  * The second twin renames each account that the guest never meets, and omits the profiles, logins and user
  * groups of strangers. The guest's requests keep the first twin's names, so a stranger must look like a
