@@ -8,12 +8,15 @@ import { code, list, prose, sentence, table } from './markdown.ts';
 /** An option that at least this many commands declare alike is described once, at the top. */
 const COMMON_FROM = 10;
 
+/** A command that shares at least this many options with an earlier one links to that. */
+const LINKED_FROM = 3;
+
 /** Paragraphs that follow a command's options, for what its help does not say. */
 const NOTES: Readonly<Record<string, readonly string[]>> = {
   'conclave chat': [
     'Enter a name, open a conversation with `/to NAME` or `/to #ROOM`, and type. If you are in only one room, it opens by itself. `/help` lists the other commands. The client shows display names and renders markup. With `NO_COLOR=1`, markup stays as typed.',
     '`/undo` deletes the last message or file that you sent from this terminal, also with `/raw`. `/edit` changes its text, and keeps its file. If that message failed, both leave the earlier ones alone.',
-    'In a [script](protocol.md#an-example-session), each line is a command, and the exit code is 0 if all of them succeeded.',
+    'It also runs in [scripts](client-library.md#shell-scripts).',
   ],
 };
 
@@ -47,29 +50,58 @@ const optionItem = (option: Option): string =>
     typeof option.presetArg === 'string' ? [`without a value: ${code(option.presetArg)}`] : [],
   );
 
+/** The list items for a command's options. Several that an earlier command has too become one link to it. */
+function optionItems(
+  command: Command,
+  earlier: readonly Command[],
+  commonItems: readonly string[],
+): readonly string[] {
+  const options = visibleOptions(command).filter((option) => !commonItems.includes(optionItem(option)));
+  const sharedWith = (other: Command): readonly Option[] =>
+    options.filter((option) => visibleOptions(other).map(optionItem).includes(optionItem(option)));
+  const model = earlier.find((other) => sharedWith(other).length >= LINKED_FROM);
+  if (model === undefined) return options.map(optionItem);
+
+  const shared = sharedWith(model);
+  const names = shared.map((option) => code(option.long ?? option.flags)).join(', ');
+  const link = `[${code(fullName(model))}](#${fullName(model).replaceAll(' ', '-')})`;
+  return [
+    `${names}: as for ${link}`,
+    ...options.filter((option) => !shared.includes(option)).map(optionItem),
+  ];
+}
+
 /** The paragraphs for one command: its heading, description, usage line, and arguments and options. */
-function section(command: Command, commonItems: readonly string[]): readonly string[] {
+function section(
+  command: Command,
+  earlier: readonly Command[],
+  commonItems: readonly string[],
+): readonly string[] {
   // A command directly below `conclave` gets a higher heading than its subcommands.
   const heading = `${command.parent?.parent === null ? '##' : '###'} ${fullName(command)}`;
   const options = visibleOptions(command);
-  const hasOwnInput = command.registeredArguments.length > 0 || options.some(({ mandatory }) => mandatory);
+
+  // The list below shows the described arguments in their order. A usage line is needed only for the others,
+  // and for required options.
+  const needsUsage =
+    command.registeredArguments.some(({ description }) => description === '') ||
+    options.some(({ mandatory }) => mandatory);
   const usage = [
     fullName(command),
-    ...(options.some(({ mandatory }) => !mandatory) ? ['[options]'] : []),
     ...options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags),
     ...command.registeredArguments.map(placeholder),
     ...(subcommands(command).length > 0 ? ['[command]'] : []),
   ];
   return [
     heading,
-    sentence(command.description()),
-    // Without arguments or required options, the usage line would only repeat the heading.
-    ...(hasOwnInput ? [`    ${usage.join(' ')}`] : []),
+    // A group's description would only repeat its subcommands.
+    ...(subcommands(command).length === 0 ? [sentence(command.description())] : []),
+    ...(needsUsage ? [`    ${usage.join(' ')}`] : []),
     list([
       ...command.registeredArguments
         .filter(({ description }) => description !== '')
         .map((argument) => item(placeholder(argument), argument)),
-      ...options.map(optionItem).filter((text) => !commonItems.includes(text)),
+      ...optionItems(command, earlier, commonItems),
     ]),
     ...(NOTES[fullName(command)] ?? []),
   ];
@@ -120,7 +152,7 @@ export function commandsPage(
   );
   return [
     '# Commands',
-    'This page lists every command with its options, as `conclave help COMMAND` and `--help` print them.',
+    '`conclave help COMMAND` and `--help` print these texts too. Arguments are listed in their order, and those in square brackets are optional.',
     'In a clone, write `npx --no conclave`. Keep the `--no`, because npx may otherwise download an unrelated package outside the clone.',
     contents(program),
     '## Exit codes',
@@ -128,6 +160,6 @@ export function commandsPage(
     '## Common options',
     list(commonItems),
     commonOptionsTable(program, commonItems),
-    ...commands.flatMap((command) => section(command, commonItems)),
+    ...commands.flatMap((command, index) => section(command, commands.slice(0, index), commonItems)),
   ];
 }

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { clusterJsonSchema } from '../../src/config/cluster-schema.ts';
 import { commandsPage } from './commands-page.ts';
-import { operatorRoutesTable } from './operator-routes-table.ts';
+import { operatorRoutesList } from './operator-routes-list.ts';
 import { settingsPage } from './settings-page.ts';
 import { storedFormatsPage, storedLayoutsPage } from './stored-formats-page.ts';
 
@@ -51,7 +51,7 @@ function withGeneratedPart(url: URL, part: string): string {
 export const GENERATED_FILES: readonly GeneratedFile[] = [
   generatedFile('cluster.schema.json', () => JSON.stringify(clusterJsonSchema(), null, 2)),
   generatedFile('docs/reference/commands.md', () => page(commandsPage())),
-  generatedFile('docs/reference/http-api.md', (url) => withGeneratedPart(url, operatorRoutesTable())),
+  generatedFile('docs/reference/http-api.md', (url) => withGeneratedPart(url, operatorRoutesList())),
   generatedFile('docs/reference/settings.md', () => page(settingsPage())),
   generatedFile('docs/reference/stored-formats.md', () => page(storedFormatsPage())),
   generatedFile('test/reference/stored-layouts.md', () => page(storedLayoutsPage())),

@@ -7,7 +7,7 @@ import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { commandsPage } from './commands-page.ts';
 import { GENERATED_FILES } from './generated-files.ts';
 import { prose } from './markdown.ts';
-import { operatorRoutesTable } from './operator-routes-table.ts';
+import { operatorRoutesList } from './operator-routes-list.ts';
 import { settingItem } from './settings-page.ts';
 import { staleHint } from './stale-hint.ts';
 
@@ -31,12 +31,34 @@ describe('generated reference', () => {
       [
         '### conclave logs show',
         'Show a log.',
-        '    conclave logs show [options] [file]',
         '- `[file]`: the log (default: `node.log`)',
         '- `--lines <n>`: how many lines (default: `20`)',
       ].join('\n'),
     );
     expect(page).not.toContain('old');
+  });
+
+  it('has a usage line for an argument without a description', () => {
+    const program = new Command('conclave');
+    program.command('ban').argument('<name>').argument('[reason]', 'the reason');
+
+    expect(commandsPage(program)).toContain('    conclave ban <name> [reason]');
+  });
+
+  it('links to an earlier command that has three of the same options', () => {
+    const program = new Command('conclave');
+    const withAddresses = (name: string) =>
+      program
+        .command(name)
+        .option('--peer <address>')
+        .option('--client <address>')
+        .option('--http <address>');
+    withAddresses('add');
+    withAddresses('replace').option('--yes', 'do it');
+
+    expect(commandsPage(program)).toContain(
+      '- `--peer`, `--client`, `--http`: as for [`conclave add`](#conclave-add)\n- `--yes`: do it',
+    );
   });
 
   it('lists a common option once, and names a group only if all its commands take it', () => {
@@ -54,12 +76,12 @@ describe('generated reference', () => {
 
   it('lists an operator route only once its version of the rules is released', () => {
     const route = '`POST /login/required`';
-    expect(operatorRoutesTable(VERSION_WITH.requiredSso - 1)).not.toContain(route);
-    expect(operatorRoutesTable(VERSION_WITH.requiredSso)).toContain(route);
+    expect(operatorRoutesList(VERSION_WITH.requiredSso - 1)).not.toContain(route);
+    expect(operatorRoutesList(VERSION_WITH.requiredSso)).toContain(route);
   });
 
   it("does not list a guest's room as required for an invitation", () => {
-    expect(operatorRoutesTable()).toContain('`to`, `guest` |');
+    expect(operatorRoutesList()).toContain('`to`, `guest`;');
   });
 
   it('refuses a setting without a description', () => {

@@ -34,22 +34,19 @@ function typeText({ type, minimum = 0, maximum = 0, enum: words, anyOf, items }:
   throw new Error(`settings-page.ts cannot describe the type ${type}. Add it to typeText.`);
 }
 
-function defaultText(value: unknown): string {
-  if (typeof value === 'number') return count(value);
-  if (typeof value === 'string') return code(value);
-  return value === undefined || value === null || JSON.stringify(value) === '[]'
-    ? 'none'
-    : code(JSON.stringify(value));
+/** The note on a default, or null for a setting that is unset by default. */
+function defaultNote(value: unknown): string | null {
+  if (value === undefined || value === null || JSON.stringify(value) === '[]') return null;
+  if (typeof value === 'number') return `default: ${count(value)}`;
+  return `default: ${code(typeof value === 'string' ? value : JSON.stringify(value))}`;
 }
 
 /** The list item for one setting. */
-export function settingItem(
-  name: string,
-  schema: JsonSchema,
-  note = `default: ${defaultText(schema.default)}`,
-): string {
+export function settingItem(name: string, schema: JsonSchema, note = defaultNote(schema.default)): string {
   if (!schema.description) throw new Error(`${name} has no description. Add one to its declaration.`);
-  return `**${code(name)}** (${typeText(schema)}; ${note}). ${prose(schema.description)}`;
+
+  const facts = note === null ? typeText(schema) : `${typeText(schema)}; ${note}`;
+  return `**${code(name)}** (${facts}). ${prose(schema.description)}`;
 }
 
 /** A sentence of the file's descriptions that the introduction of "Shared settings" replaces. */
@@ -125,12 +122,10 @@ function keyItems(
   }
 
   if (limits.length > 0)
-    items.push(
-      `Initial [limits of the chat](#limits-of-the-chat), which only a new cluster uses: ${limits.join(', ')}.`,
-    );
+    items.push(`Initial [limits](#limits-of-the-chat) of a new cluster: ${limits.join(', ')}.`);
   if (shared.length > 0)
     items.push(
-      `Initial values of [shared settings](#shared-settings), which only a new or restored cluster uses: ${shared.join(', ')}.`,
+      `Initial [shared settings](#shared-settings) of a new or restored cluster: ${shared.join(', ')}.`,
     );
   return list(items);
 }
@@ -161,7 +156,7 @@ function configurationFile(): readonly string[] {
 
 export const settingsPage = (): readonly string[] => [
   '# Settings',
-  'This page lists every setting with its range and default. All numbers are whole. Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
+  'Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). All numbers are whole, and a setting without a default is unset. [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
   ...sharedSettings(),
   ...chatLimits(),
   ...configurationFile(),

@@ -47,9 +47,9 @@ const REFERENCE = '../../docs/reference';
 
 export const storedFormatsPage = (): readonly string[] => [
   '# Stored formats',
-  `This page describes what nodes store. It is for people who change Conclave, or who examine a data folder or
-a backup. **A released code, the order of fields, and a stored word never change,** because every later release
-must read the same bytes. The [glossary](glossary.md#older-names) translates the older names.`,
+  `This page describes what nodes store. **A released code, the order of fields, and a stored word never
+change,** because every later release must read the same bytes.
+The [glossary](glossary.md#older-names) translates the older names.`,
   ...files(),
   ...versions(),
   ...TYPES,
@@ -118,9 +118,8 @@ function files(): readonly string[] {
 
   return [
     '## Files and entries',
-    `A data folder holds the log in segments, and a snapshot; [Raft internals](../raft-internals.md) explains
-both. A backup is a snapshot file, with the uploads in a folder beside it. Each layer has a format number of
-its own, and its source file defines its bytes:`,
+    `A data folder holds [the log in segments, and a snapshot](../raft-internals.md#the-log-on-disk).
+A backup is a snapshot file, with the uploads in a folder beside it. Each layer has its own format:`,
     table(
       ['what', 'format', 'defined in'],
       FORMATS.map(([what, file, name]) => [what, numberIn(file, name), linkTo(file)]),

@@ -62,12 +62,9 @@ const listedRoutes = HTTP_API.split(/^## (?=Routes )/m)
     });
   });
 
-/** The access level of each route in http-api.md, including its table of operator commands. */
+/** The access level of each route in http-api.md, including its list of operator commands. */
 const documentedRoutes = (): Readonly<Record<string, Admits | undefined>> =>
-  Object.fromEntries([
-    ...listedRoutes.map(({ method, path, admits }) => [`${method} ${path}`, admits]),
-    ...Array.from(HTTP_API.matchAll(/^\| `([A-Z]+ \/[^`]*)`/gm), ([, route]) => [route, 'operators']),
-  ]);
+  Object.fromEntries(listedRoutes.map(({ method, path, admits }) => [`${method} ${path}`, admits]));
 
 /**
  * Normalizes path parameters, so that `/people/:name` (code) and `/people/NAME` (docs) both become

@@ -1,10 +1,10 @@
-/* Generates the table of operator commands in docs/reference/http-api.md from their declarations. */
+/* Generates the list of operator commands in docs/reference/http-api.md from their declarations. */
 
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { offeredCommands } from '../../src/chat/operator/offered-commands.ts';
 import type { DeclaredOperatorCommand, Parameter } from '../../src/chat/operator/operator-command.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
-import { code, count, table } from './markdown.ts';
+import { code, count, list } from './markdown.ts';
 
 /** The commands whose routes are generated too. The others have their own, which the page lists by hand. */
 const withGeneratedRoute = (): readonly DeclaredOperatorCommand[] =>
@@ -19,7 +19,7 @@ function valuesText({ type, max = 0, words = [] }: Parameter<unknown>): string {
   return type === 'word' ? words.map(String).map(code).join(', ') : '';
 }
 
-function keysCell({ parameters = {}, switches }: DeclaredOperatorCommand): string {
+function keysText({ parameters = {}, switches }: DeclaredOperatorCommand): string {
   const keys = Object.entries(parameters).map(([name, parameter], index) => {
     // A room has no default, but may be missing.
     const isRequired = parameter.defaultValue === undefined && parameter.type !== 'room';
@@ -39,24 +39,23 @@ const SECRETS = {
   app: 'app password',
 };
 
-function row(command: DeclaredOperatorCommand): readonly string[] {
+function item(command: DeclaredOperatorCommand): string {
   const { method, path, usage, secret, returnsCount } = command;
   const words = usage.split(' ').filter((word) => !/^[<[]/.test(word));
   const returned = [
     ...(secret === undefined ? [] : [`\`secret\` (${SECRETS[secret]})`]),
     ...(returnsCount ? ['`count`'] : []),
   ];
-  return [
-    code(`${method} ${path.replaceAll(/:(\w+)/g, (_, name: string) => name.toUpperCase())}`),
+
+  const route = code(`${method} ${path.replaceAll(/:(\w+)/g, (_, name: string) => name.toUpperCase())}`);
+  const parts = [
     `[${words.join(' ')}](commands.md#conclave-${words.join('-')})`,
-    keysCell(command),
-    returned.join(', '),
+    keysText(command),
+    returned.length === 0 ? '' : `returns ${returned.join(', ')}`,
   ];
+  return `${route}: ${parts.filter((part) => part !== '').join('; ')}`;
 }
 
 /** @param newestRules the newest released version of the rules. A node has no routes for later commands. */
-export const operatorRoutesTable = (newestRules = NEWEST): string =>
-  table(
-    ['route', 'command', 'body', 'response'],
-    offeredCommands(withGeneratedRoute(), newestRules).map(row),
-  );
+export const operatorRoutesList = (newestRules = NEWEST): string =>
+  list(offeredCommands(withGeneratedRoute(), newestRules).map(item));
