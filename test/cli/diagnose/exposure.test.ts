@@ -30,6 +30,23 @@ describe('conclave doctor', () => {
     expect(findings({ publicUrl: 'http://localhost:9000', client: '[::1]:2' }, 'open')).toEqual([]);
   });
 
+  it('names the accounts without a password while other machines can log in to them', () => {
+    const findingsWith = (openAccounts: string, host: string, withoutPassword: readonly string[]) =>
+      checkExposure({
+        members: [{ id: 'n1', http: `${host}:3`, client: `${host}:2` }],
+        config: null,
+        settings: [{ of: 'n1', settings: { shared: { openAccounts } } }],
+        withoutPassword,
+      });
+
+    expect(findingsWith('everywhere', '192.0.2.11', ['ann', 'ben'])).toEqual([
+      expect.stringMatching(/^Anybody who reaches 192\.0\.2\.11:3 .* ann and ben\. .*openAccounts=nowhere/),
+    ]);
+    expect(findingsWith('everywhere', '192.0.2.11', [])).toEqual([]);
+    expect(findingsWith('everywhere', '127.0.0.1', ['ann'])).toEqual([]);
+    expect(findingsWith('loopback', '192.0.2.11', ['ann'])).toEqual([]);
+  });
+
   it.each([{ clientTls: 'chat:4' }, { clientTls: 'chat:4', https: 'chat:5', publicUrl: 'http://chat' }])(
     'reports a URL that refuses other machines with %j',
     (changes) => {
