@@ -13,9 +13,19 @@ const NO_FINDINGS: Findings = { toDo: [], unknown: [] };
 
 const problem = (text: string): Findings => ({ toDo: [`${text} ${BACKUP_FIX}`], unknown: [] });
 
+function hasRecentNightlyBackup({ nightlyBackup }: NodeStatus, nowMs: number): boolean {
+  if (nightlyBackup?.outcome !== 'saved') return false;
+
+  const atMs = Date.parse(nightlyBackup.at);
+  return !isInFuture(atMs, nowMs) && nowMs - atMs < MAX_BACKUP_AGE_MS;
+}
+
 /** Pure. */
 export function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
   if (up.length === 0) return NO_FINDINGS;
+
+  // One node usually serves the backups of all machines, and its record is missing while it is down.
+  if (up.some((node) => hasRecentNightlyBackup(node, nowMs))) return NO_FINDINGS;
 
   const backupTimes = up.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
   const pastTimes = backupTimes.filter((atMs) => !isInFuture(atMs, nowMs));

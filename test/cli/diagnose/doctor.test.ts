@@ -48,6 +48,9 @@ const NIGHTLY = {
   overdue: null,
 } as const;
 
+/** The only backup was made by hand. */
+const OLD_BACKUP = { backupAt: daysFromNow(-9), nightlyBackup: null };
+
 const SET_UP = {
   administrators: 1,
   administratorsWithAddress: 1,
@@ -343,33 +346,44 @@ describe('conclave doctor', () => {
   });
 
   it('reports the lack of a recent backup, unless the nodes cannot know', () => {
-    const old = runDoctor({ answers: answersWith({ backupAt: daysFromNow(-9) }) });
+    const old = runDoctor({ answers: answersWith(OLD_BACKUP) });
     expect(old.toDo).toEqual([
       'There has been no backup for at least 9 days. Create one, and store it on another machine: npx --no conclave backup FILE',
     ]);
     // Without any backup, the time counts from the start of the record, 30 days ago.
-    expect(runDoctor({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
+    const neverSaved = { backupAt: null, nightlyBackup: { ...NIGHTLY, outcome: 'failed' } } as const;
+    expect(runDoctor({ answers: answersWith(neverSaved) }).toDo).toContainEqual(
+      expect.stringContaining('no backup for at least 30 days'),
+    );
 
     // A node that started with an empty folder has no record of earlier backups.
     const justEmptied = runDoctor({
-      answers: answersWith({ backupAt: null, backupsKnownSince: daysFromNow(-1) }),
+      answers: answersWith({ ...OLD_BACKUP, backupsKnownSince: daysFromNow(-1) }),
     });
     expect(justEmptied).toEqual({
       toDo: [],
       unknown: [expect.stringContaining('whether there is a recent backup')],
+      toSetUp: old.toSetUp,
     });
 
     // A restart keeps the record.
-    const restarted = { backupAt: daysFromNow(-9), startedAt: daysFromNow(-1) };
+    const restarted = { ...OLD_BACKUP, startedAt: daysFromNow(-1) };
     expect(
       runDoctor({ answers: answersWith({ ...restarted, backupsKnownSince: daysFromNow(-40) }) }).toDo,
     ).toEqual(old.toDo);
   });
 
-  it.each([{ backupAt: daysFromNow(335) }, { backupAt: null, backupsKnownSince: daysFromNow(335) }])(
+  it('counts the nightly backups of the other machines while the node that served them is down', () => {
+    const withN1Down = (changes: Partial<NodeStatus>) =>
+      runDoctor({ answers: answersWith(changes).with(0, down('n1')) });
+
+    expect(withN1Down({ backupAt: null })).toEqual(withN1Down({}));
+  });
+
+  it.each([{ backupAt: daysFromNow(335) }, { backupsKnownSince: daysFromNow(335) }])(
     'reports a date in the future in the record of backups (%#)',
     (record) => {
-      expect(runDoctor({ answers: answersWith(record) }).toDo).toEqual([
+      expect(runDoctor({ answers: answersWith({ ...OLD_BACKUP, ...record }) }).toDo).toEqual([
         expect.stringContaining('a date in the future'),
       ]);
     },
