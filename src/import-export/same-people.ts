@@ -6,12 +6,19 @@
  * keeps all accounts. So before `--same ann` can link `ann`, the "duplicate" `ann2` must give up the origin.
  */
 
+import { mailKey } from '../chat/state/people.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { ImportFacts, KnownPerson } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson } from './archive.ts';
 import { withReusedNames } from './earlier-import.ts';
 import { endsWithImport } from './imported-times.ts';
-import { holdersOfUsernames, originOf, preferredAccountName, type Plan } from './plan.ts';
+import {
+  confirmedAccountsByMail,
+  holdersOfUsernames,
+  originOf,
+  preferredAccountName,
+  type Plan,
+} from './plan.ts';
 
 /** An account that an earlier import used for a person to whom `--same` gives another one. */
 export interface Duplicate {
@@ -38,10 +45,13 @@ export function findDuplicates(
   const holders = holdersOfUsernames(facts.people);
   const withSuffixes = withReusedNames(archive, facts, samePersonNames);
 
-  // An account that was imported from this workspace is matched by the person's ID, and any other by name.
+  // An account that was imported from this workspace is matched by the person's ID, and any other by its
+  // name or email address.
+  const accountsByMail = confirmedAccountsByMail(archive, facts.people, samePersonNames);
   const canBelongTo = (person: ArchivePerson, account: KnownPerson): boolean => {
     const isFromWorkspace = account.origin.startsWith(`${archive.origin} `);
     if (isFromWorkspace) return holders.get(originOf(archive, person))?.includes(account) === true;
+    if (accountsByMail.get(mailKey(person.mail)) === account) return true;
     return account.name.toLowerCase() === preferredAccountName(person).toLowerCase();
   };
 
@@ -62,6 +72,9 @@ export function afterUnlinking(facts: ImportFacts, duplicates: readonly Duplicat
   return { ...facts, people };
 }
 
+const OTHER_NAME_FIX =
+  'If that person has another name there, give the account their email address with "users set-email".';
+
 /** Says for each name that would have no effect why that is. A name that took effect earlier is accepted. */
 export function sameNameProblems(
   samePersonNames: readonly string[],
@@ -76,7 +89,7 @@ export function sameNameProblems(
     const key = name.toLowerCase();
     const count = plannedNames.filter((it) => it === key).length;
     if (!accounts.has(key)) return [`No account here is called ${shown}.`];
-    if (count === 0) return [`Nobody in the export who gets an account is called ${shown}.`];
+    if (count === 0) return [`Nobody in the export who gets an account is called ${shown}.`, OTHER_NAME_FIX];
     return count > 1 ? [`Several people in the export are called ${shown}.`] : [];
   });
 }

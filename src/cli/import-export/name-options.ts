@@ -20,7 +20,7 @@ import { refuseBothRoles } from './guest-options.ts';
 
 /** Lists of names are separated by commas. */
 export interface NameOptions {
-  /** The existing accounts that belong to the people of the same names in the export, or `nobody`. */
+  /** The existing accounts that belong to the export's people of the same names or addresses, or `nobody`. */
   readonly same?: string;
   /** The export's guests who get a member's account, or `all`. */
   readonly guests?: string;

@@ -66,6 +66,47 @@ describe('--same', () => {
     expect(await plan(slack, { same: 'Ann' })).toMatchObject({ duplicates: [] });
   });
 
+  describe("for an account that has a person's email address, but another name", () => {
+    const giveCat = (mail: string) =>
+      chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'address', name: 'cat', mail } });
+    beforeEach(() => {
+      giveCat('Ben@example.org');
+      expect(facts().people[1]).toMatchObject({ name: 'cat', mail: 'Ben@example.org' });
+    });
+
+    it('links the two only if it names the account', async () => {
+      expect((await plan(slack, { same: 'ann' })).plan.people[1]).toMatchObject({
+        name: 'ben',
+        status: 'new',
+      });
+
+      await importInto(chat, slack, { same: ['ann', 'cat'] });
+      expect(facts().people).toMatchObject([{ name: 'ann' }, { name: 'cat', origin: 'slack T0001 U2' }]);
+      expect(await plan(slack, { same: 'ann,cat' })).toMatchObject({ duplicates: [] });
+    });
+
+    it("prefers a person who has the account's name", async () => {
+      const people = [...SLACK_PEOPLE, { id: 'U7', team_id: 'T0001', name: 'cat' }];
+      const path = scratch.unpacked('namesake', slackWith({ 'users.json': people }));
+
+      expect((await plan(path, { same: 'ann,cat' })).plan.people).toMatchObject([
+        { name: 'ann' },
+        { name: 'ben', status: 'new' },
+        { name: 'cat', status: 'same', source: { id: 'U7' } },
+      ]);
+    });
+
+    it('replaces the account that an undone import created', async () => {
+      await importInto(chat, slack, { same: ['ann'] });
+      undo();
+
+      expect(await plan(slack, { same: 'cat' })).toMatchObject({
+        duplicates: [{ account: { name: 'ben' }, replacedBy: 'cat' }],
+        plan: { people: [{ name: 'ann' }, { name: 'cat', status: 'same' }] },
+      });
+    });
+  });
+
   it('replaces a duplicate only after an undo, and only if it names the account', async () => {
     await importInto(chat, slack);
     await expect(plan(slack, { same: 'ann' })).rejects.toThrow('ann to ann2. Remove it with --undo first.');
