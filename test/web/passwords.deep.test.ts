@@ -121,6 +121,15 @@ describe('passwords on the chat page (needs Chromium)', () => {
     await shows('Are you still there?');
   });
 
+  it('offers an email address without a reload, once an operator has set up email', async () => {
+    await ann.page.reload();
+    await ann.page.locator('nav').waitFor();
+    await operate('/mail', { server: 'smtp://127.0.0.1:1', from: 'chat@example.com' });
+
+    await ann.openSettings('Account');
+    await ann.page.locator('summary', { hasText: 'Email address' }).waitFor();
+  });
+
   it('deletes the account only with the right password', async () => {
     const form = await openSetting(ann, 'Delete account');
     await confirmDeletion(form);
