@@ -7,7 +7,8 @@ import { InviteColleague } from '../account/invite-colleague.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
-import { isSsoRequiredOfAll, pageSetting } from '../session/page-parameters.ts';
+import { isSsoRequiredOfAll } from '../session/page-parameters.ts';
+import { useCanSendEmail } from '../ui/use-can-send-email.ts';
 import { InviteGuest } from './invite-guest.tsx';
 import { Invite } from './invite.tsx';
 import { List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
@@ -18,8 +19,6 @@ const EMAIL_TEXTS = new Map<string, 'emailNotSent' | 'emailUnsure' | 'emailSent'
   ['unsure', 'emailUnsure'],
   ['sent', 'emailSent'],
 ]);
-
-const canSendEmail = (): boolean => pageSetting('mail') !== null;
 
 /**
  * The Invitations tab. A line is `7|left=1;until=TIME;by=ann;email=sent|note`. It has no `by` for an
@@ -32,6 +31,7 @@ export function Invitations(tab: TabProps): JSX.Element {
   const reload = (): void => setReloads((count) => count + 1);
   const list = useList(tab.session, requestLine('administration', 'invitations'), reloads);
 
+  const canSendEmail = useCanSendEmail();
   const unsent = (list.lines ?? []).filter((line) => line.split('|')[1]?.includes('email=none')).length;
 
   return (
@@ -42,17 +42,17 @@ export function Invitations(tab: TabProps): JSX.Element {
         <Invite {...tab} onChange={reload} />
       )}
       <InviteGuest {...tab} onChange={reload} />
-      {canSendEmail() && unsent > 0 && (
+      {canSendEmail && unsent > 0 && (
         <p class="notice">
           {say('emailsNotSent', { n: unsent })} <Button onClick={reload}>{say('checkAgain')}</Button>
         </p>
       )}
-      <List list={list} entryOf={(line) => entryOf(line, tab)} empty={say('noInvitations')} />
+      <List list={list} entryOf={(line) => entryOf(line, tab, canSendEmail)} empty={say('noInvitations')} />
     </>
   );
 }
 
-function entryOf(line: string, tab: TabProps): Entry {
+function entryOf(line: string, tab: TabProps, canSendEmail: boolean): Entry {
   const [number = '', fields = '', ...note] = line.split('|');
   const field = fieldReader(fields);
 
@@ -68,7 +68,7 @@ function entryOf(line: string, tab: TabProps): Entry {
       ? say('byOperator')
       : say('invitedBy', { name: shownName(tab.state.people, field('by')) }),
     say('usesLeft', { n: Number(field('left')), time: formatDateTime(field('until')) }),
-    ...(emailText !== undefined && canSendEmail() ? [say(emailText)] : []),
+    ...(emailText !== undefined && canSendEmail ? [say(emailText)] : []),
   ];
 
   const row = {
