@@ -24,15 +24,19 @@ const NEVER_RECORDED = [
   'conversations.nextToShorten',
   // Both recorded states have `whenFull=refuse`, which resets it. Then only days of cluster time raise it.
   'conversations.trimmedTo',
+  // A running leader sends a notice at once, and ends an alarm whose fault is over. The recorded logs have
+  // these in the scene of `alarms`.
+  ...namesIn(`
+    alarm.fault alarm.node alarm.verdict alarm.seenMs alarm.faultyMs alarm.wellMs alarm.isRaised alarm.told
+    alarmNotice.account alarmNotice.number alarmNotice.text alarmNotice.wallTimeMs
+    alarmNotice.needsMessage alarmNotice.needsEmail
+  `),
 ];
 
 /** The fields that no recording sets yet. The next recording must set them, and empty this list. */
 const NOT_YET_RECORDED = namesIn(`
   connection.verified verification.account verification.atMs
   reservedName.holder reservedName.key reservedName.untilMs
-  alarm.fault alarm.node alarm.verdict alarm.seenMs alarm.faultyMs alarm.wellMs alarm.isRaised alarm.told
-  alarmNotice.account alarmNotice.number alarmNotice.text alarmNotice.wallTimeMs
-  alarmNotice.needsMessage alarmNotice.needsEmail
 `);
 
 /** The codec of each item that has declared fields. */

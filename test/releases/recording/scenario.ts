@@ -16,6 +16,7 @@ import { Version9Scenario } from './version-9.ts';
 import { storeVersion10 } from './version-10.ts';
 import { Version11Scenario } from './version-11.ts';
 import { Version12Scenario } from './version-12.ts';
+import { storeVersion13 } from './version-13.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -118,6 +119,7 @@ export async function runScenario(
   await version12.storeRound();
   const version6 = await Version6Scenario.begin(cluster);
   await storeVersion10(cluster);
+  await storeVersion13(cluster);
   await version11.setFactorPolicy('administrators');
   await version12.addGuest();
 

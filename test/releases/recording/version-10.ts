@@ -23,7 +23,6 @@ export async function storeVersion10(cluster: ScenarioCluster): Promise<void> {
   await cluster.operate('/people/noa', {}, 'DELETE');
 
   await cluster.requestBackup();
-  await cluster.operate('/settings', { fileAccess: 'login' });
 }
 
 async function logInDevice(cluster: ScenarioCluster, name: string): Promise<void> {
