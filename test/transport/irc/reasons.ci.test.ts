@@ -12,10 +12,15 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { RULES } from '../../../src/chat/versions.ts';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
 
-async function openBoard() {
-  const nodes = new SimulatedIrcNodes();
+/** Only under these rules can a user take a deleted name at once. */
+const VERSION_12 = RULES.slice(0, 12);
+
+async function openBoard(rules = RULES) {
+  const nodes = new SimulatedIrcNodes(new PipeHarness({}, {}, rules));
   const zoe = nodes.signUp('zoe', 'create|#board|invited|all');
   const addMember = (name: string) => {
     const member = nodes.signUp(name);
@@ -126,8 +131,8 @@ describe.each([
     expect(ann.received).toContain(' RENAME #board #council :\r\n');
   });
 
-  it('is not shown in a later room of the same name', async () => {
-    const { nodes, ann, bob } = await openBoard();
+  it('is not shown in a later room of the same name, under version 12', async () => {
+    const { nodes, ann, bob } = await openBoard(VERSION_12);
     // The private #plans ends when bob, its only member, leaves. ann's JOIN creates a new one.
     bob.send('create|#plans|invited|all');
     await nodes.ask(await nodes.logIn('bob', node), 'PART #plans :hidden');
@@ -138,8 +143,8 @@ describe.each([
     expect(ann.received).toMatch(/:bob!\S+ PART :?#plans\r\n/);
   });
 
-  it('is not shown for the action of an earlier account of the same name', async () => {
-    const { nodes, ann, kim, id } = await openBoard();
+  it('is not shown for the action of an earlier account of the same name, under version 12', async () => {
+    const { nodes, ann, kim, id } = await openBoard(VERSION_12);
 
     // kim deletes the message and her account. A new kim sends a reason before ann is shown the deletion.
     nodes.paused.add(ann);
