@@ -13,6 +13,7 @@ import { Dialogue } from '../releases/dialogue.ts';
 import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { PREVIOUS_RELEASE, RELEASES, contentsOf } from '../releases/stored-release.ts';
 import { buildProgram } from '../support/build-program.ts';
+import { conclave } from '../support/conclave.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
@@ -92,6 +93,13 @@ export function testColdStart(version: string): void {
     cluster.start('n1', stored.clocks.program);
     await cluster.untilReady();
     expect(copiesOf(cluster, 'n1')).toEqual([]);
+  });
+
+  it('goes on from the floor to the newest rules', async () => {
+    // The command is repeated, because the leader may change.
+    await until('the upgrade succeeds', async () => (await conclave.attempt(cluster, 'upgrade')).code === 0);
+    await cluster.untilNewestRules();
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
   testUpgradedData(version, () => stored);

@@ -194,7 +194,7 @@ describe('a download', () => {
   const ENDINGS: Record<string, (name: string, client: DeviceClient) => Promise<unknown>> = {
     logout: (name) => cli('users', 'logout', name),
     'lifted-ban': async (name) => [await cli('users', 'ban', name), await cli('users', 'unban', name)],
-    deletion: async (name) => [await cli('users', 'delete', name), await newUser(name)],
+    deletion: async (name) => [await cli('users', 'delete', name), await cli('users', 'create', name)],
     'another-login': (_name, client) => client.login('ben', PASSWORD),
     'sign-out': async (name) => {
       const laptop = newClient();

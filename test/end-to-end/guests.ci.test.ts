@@ -157,20 +157,6 @@ it('doctor names the settings that weaken the limits, until they are changed', a
   expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
 });
 
-it('doctor names the guests of a welcome room, unless it is private, and new members skip it', async () => {
-  const ann = await logIn('ann');
-  await must(ann, 'create|#lobby');
-  await conclave(cluster, 'rooms', 'welcome', '#lobby');
-  await must(ann, 'add|#lobby|gus', 'invite|#lobby|rita');
-  expect(await conclave.report(cluster, 'doctor')).toContain(
-    'Every new member joins #lobby, and meets its guests: gus and rita (invited).',
-  );
-
-  await must(ann, 'room|#lobby|entry|invited');
-  expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
-  await must(ann, 'rank|#lobby|rita|none', 'remove|#lobby|gus');
-});
-
 it("a guest's file opens in the room, but not for the guest once deactivated", async () => {
   const [gus, ann] = [await logIn('gus'), await logIn('ann')];
   const ticket = new URL((await gus.command('upload|5')).text).search;

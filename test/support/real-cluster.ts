@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NEWEST } from '../../src/chat/version-table.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
 import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local/local-cluster.ts';
@@ -15,7 +14,6 @@ import type { NodeStatus } from '../../src/status/node-status.ts';
 import { buildProgram, withNextRules } from './build-program.ts';
 import { FaultyDisks } from './faulty-disks.ts';
 import { LineClient } from './line-client.ts';
-import { NEXT } from './next-rules.ts';
 import { ReservedPorts } from './reserved-ports.ts';
 import { until, within } from './until.ts';
 
@@ -199,14 +197,16 @@ export class RealCluster {
     return cluster;
   }
 
-  /** Waits until all nodes use the newest rules. A new cluster switches to them after its first election. */
+  /**
+   * Waits until all nodes use the newest rules that each of their programs has. A new cluster switches to
+   * them after its first election.
+   */
   async untilNewestRules(): Promise<void> {
-    const newest = this.nextProgram === undefined ? NEWEST : NEXT;
-    for (const id of this.ids)
-      await until(
-        `${id} uses the newest rules`,
-        async () => (await this.status(id))?.versions.behaviour === newest,
-      );
+    await until('all nodes use the newest rules', async () => {
+      const all = await Promise.all(this.ids.map(async (id) => (await this.status(id))?.versions));
+      const newest = Math.min(...all.map((it) => it?.highestReadable ?? 0));
+      return all.every((it) => it?.behaviour === newest);
+    });
   }
 
   startAll(): void {
