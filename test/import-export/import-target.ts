@@ -32,8 +32,6 @@ export interface ImportChoices {
   readonly same?: readonly string[] | null;
   readonly guests?: readonly string[];
   readonly asGuests?: readonly string[];
-  /** Like `--take-names`, in a dry run. */
-  readonly takeNames?: true;
   /** Like `--keep-access`, which revokes nothing. */
   readonly keepAccess?: true;
   /** Simulates a lost connection after this many batches. */
@@ -125,7 +123,7 @@ export async function dryRunIn(chat: Chat, path: string, choices: ImportChoices 
   const plan = planFor(archive, facts, {
     ...choices,
     samePersonNames: choices.same ?? null,
-    takeNames: choices.takeNames === true,
+    takeNames: false,
   });
   const found = await survey(archive, plan, () => undefined);
   const lost = choices.keepAccess

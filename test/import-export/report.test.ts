@@ -23,10 +23,11 @@ async function reportFor(
   storedMessages: number,
   size: Partial<Survey> = {},
   chat = new Chat({ storedMessages }),
+  takeNames = false,
 ): Promise<string> {
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
   const facts = chat.machine.exportViews().facts();
-  const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
+  const plan = planFor(archive, facts, { samePersonNames: null, takeNames });
   const surveyed = await survey(archive, plan, () => undefined);
   const lines = dryRunReport(archive, { ...surveyed, ...size }, plan, facts, 0);
   surveyed.lines.close();
@@ -40,6 +41,13 @@ it('suggests a higher storedMessages limit if the import would reach or approach
   );
   expect(await reportFor(4)).toContain('will soon displace the oldest');
   expect(await reportFor(6)).not.toContain('storedMessages');
+});
+
+it('names each room that --take-names renames', async () => {
+  const chat = new Chat();
+  chat.do(chat.createUser('zoe'), { kind: 'found', room: '#general', entry: 'open', shows: 'all' });
+
+  expect(await reportFor(100, {}, chat, true)).toContain('#general exists here, and becomes #general.old.');
 });
 
 it('shows the disk space that a large import needs, and the command to keep its history', async () => {

@@ -43,14 +43,6 @@ function mattermost(name: string, ...records: readonly object[]): string {
   return scratch.unpacked(name, { 'import.jsonl': records.map((it) => JSON.stringify(it)).join('\n') });
 }
 
-it('--take-names names each room that it renames in the dry run', async () => {
-  chat.do(ann, { kind: 'found', room: '#general', entry: 'open', shows: 'all' });
-
-  expect(await dryRunIn(chat, slack, { same: ['ann'], takeNames: true })).toContain(
-    '#general exists here, and becomes #general.old.',
-  );
-});
-
 describe('--same', () => {
   it.each([
     ['all', 'No account here is called all.'],
