@@ -183,7 +183,8 @@ describe(`a cluster of release ${PREVIOUS_RELEASE} that needs a secret`, () => {
 
     expect(await restartCommand(cluster, 'n1')).toMatchObject({ code: 0 });
     await cluster.kill('n1', 'SIGTERM');
-    await startAll(cluster);
+    cluster.start('n1');
+    await cluster.untilReady();
     expect(await conclave(cluster, 'settings')).toContain(`publicUrl=${URL}`);
   });
 
