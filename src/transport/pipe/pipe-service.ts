@@ -103,6 +103,9 @@ export class PipeService implements LogListener<ChatResult> {
     this.reports = new Reports(context.report ?? (() => undefined));
     this.#connectionLimits = new ConnectionLimits(this);
     this.#deadlines = new Deadlines(this);
+
+    // Otherwise a new connection would have the login of the dead process's connection with its number.
+    context.views.hideConnections(context.node, true);
   }
 
   /**
@@ -437,10 +440,10 @@ export class PipeService implements LogListener<ChatResult> {
   incarnationBegan(incarnation: Incarnation): void {
     // Connection numbers are not reset. The log numbers the commands that were submitted meanwhile.
     this.redirect.incarnation('began');
-    this.pushes.incarnationBegan();
     this.nodeCommands.incarnationBegan();
 
     const { views, node, clock } = this.context;
+    views.hideConnections(node, false);
     views.watchAccounts(node, {
       incarnation,
       onEvent: (event, number) => this.reports.accountEvent(event, this.#byNumber.get(number), clock.nowMs()),
@@ -450,7 +453,7 @@ export class PipeService implements LogListener<ChatResult> {
   /** The cluster has ended this node's incarnation, and forgotten its connections. Closes them all. */
   incarnationEnded(): void {
     this.redirect.incarnation('ended');
-    this.pushes.incarnationEnded();
+    this.context.views.hideConnections(this.context.node, true);
     this.logouts.incarnationEnded();
 
     // The cluster has no record of these connections any more, so none waits for its logout to be applied.
