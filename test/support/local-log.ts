@@ -195,6 +195,7 @@ export class LocalLog implements OrderedLog {
   voidAll(): void {
     this.number();
     for (const { id } of this.#numbered.splice(0)) this.#listener?.voided(id);
+    this.#allCaughtUp();
   }
 
   /**
@@ -217,6 +218,21 @@ export class LocalLog implements OrderedLog {
 
   /** Ends this node's incarnation, as the other nodes do when it is unresponsive. */
   endIncarnation(): void {
+    this.#endInState();
+    this.#listener?.incarnationEnded();
+    this.#allCaughtUp();
+  }
+
+  /** Ends the incarnation, and voids its commands before it reports the end. That is Raft's order. */
+  endIncarnationAndVoidAll(): void {
+    this.#endInState();
+    this.number();
+    for (const { id } of this.#numbered.splice(0)) this.#listener?.voided(id);
+    this.#listener?.incarnationEnded();
+    this.#allCaughtUp();
+  }
+
+  #endInState(): void {
     this.#cluster.incarnation += 1;
     this.#cluster.index += 1;
     this.#cluster.machine.incarnationChanged({
@@ -225,8 +241,6 @@ export class LocalLog implements OrderedLog {
       incarnation: this.#cluster.incarnation,
       clusterTimeMs: this.#cluster.timeMs,
     });
-    this.#listener?.incarnationEnded();
-    this.#allCaughtUp();
   }
 
   #apply(body: Uint8Array): ChatResult {

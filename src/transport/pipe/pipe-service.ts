@@ -411,7 +411,9 @@ export class PipeService implements LogListener<ChatResult> {
     switch (submission.kind) {
       case 'request':
         this.runner[how](submission.connection, submission);
-        this.flow.advance(submission.connection);
+        // The incarnation may have ended, which the log reports next. A request that started now would find
+        // no login, and get a final refusal.
+        this.scheduleAdvance(submission.connection);
         return;
       case 'logout':
         this.logouts.failed(submission);

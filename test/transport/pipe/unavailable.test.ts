@@ -289,6 +289,23 @@ describe("end of a node's incarnation (its run as recorded in the log)", () => {
     expect(person.isClosed).toBe(true);
   });
 
+  it.each([`file|ann|${'a'.repeat(32)}|`, 'mail|ann@example.org'])(
+    'gives a retryable reply to %s if it waits behind a voided command',
+    (request) => {
+      const chat = new PipeHarness();
+      const ann = chat.createUser('ann');
+
+      ann.sendRaw(`#b|sign-out|others\n#c|${request}\n`);
+      chat.n1.log.endIncarnationAndVoidAll();
+      chat.settle();
+
+      expect(ann.read()).toEqual([
+        expect.stringMatching(/^#b\|unavailable\|/),
+        expect.stringMatching(/^#c\|unavailable\|.*this node lost touch with the others/),
+      ]);
+    },
+  );
+
   it('serves new connections once the next incarnation begins', () => {
     const chat = new PipeHarness();
     chat.createUser('ann');
