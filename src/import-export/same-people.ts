@@ -73,7 +73,7 @@ export function afterUnlinking(facts: ImportFacts, duplicates: readonly Duplicat
 }
 
 const OTHER_NAME_FIX =
-  'If that person has another name there, give the account their email address with "users set-email".';
+  'If that person has another name there, give the account their email address with "users set-email". Nobody else in the export may have that address.';
 
 /** Says for each name that would have no effect why that is. A name that took effect earlier is accepted. */
 export function sameNameProblems(

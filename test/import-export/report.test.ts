@@ -24,10 +24,11 @@ async function reportFor(
   size: Partial<Survey> = {},
   chat = new Chat({ storedMessages }),
   takeNames = false,
+  samePersonNames: readonly string[] | null = null,
 ): Promise<string> {
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
   const facts = chat.machine.exportViews().facts();
-  const plan = planFor(archive, facts, { samePersonNames: null, takeNames });
+  const plan = planFor(archive, facts, { samePersonNames, takeNames });
   const surveyed = await survey(archive, plan, () => undefined);
   const lines = dryRunReport(archive, { ...surveyed, ...size }, plan, facts, 0);
   surveyed.lines.close();
@@ -48,6 +49,18 @@ it('names each room that --take-names renames', async () => {
   chat.do(chat.createUser('zoe'), { kind: 'found', room: '#general', entry: 'open', shows: 'all' });
 
   expect(await reportFor(100, {}, chat, true)).toContain('#general exists here, and becomes #general.old.');
+});
+
+it('names the person whom --same matches by an email address', async () => {
+  const chat = new Chat();
+  chat.createUser('ann');
+  chat.createUser('cat');
+  const command = { kind: 'address', name: 'cat', mail: 'ben@example.org' } as const;
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
+
+  const report = await reportFor(100, {}, chat, false, ['ann', 'cat']);
+  expect(report).toContain('cat gets the messages of ben, because both have the address ben@example.org.');
+  expect(report).not.toContain('ann gets the messages');
 });
 
 it('shows the disk space that a large import needs, and the command to keep its history', async () => {

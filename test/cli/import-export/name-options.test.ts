@@ -96,6 +96,14 @@ describe('--same', () => {
       ]);
     });
 
+    it('links nobody if a person who gets no account has the address too', async () => {
+      const guest = { id: 'U7', team_id: 'T0001', name: 'kit', is_restricted: true };
+      const people = [...SLACK_PEOPLE, { ...guest, profile: { email: 'ben@example.org' } }];
+      const path = scratch.unpacked('shared', slackWith({ 'users.json': people }));
+
+      await expect(plan(path, { same: 'ann,cat' })).rejects.toThrow('Nobody else in the export may have');
+    });
+
     it('replaces the account that an undone import created', async () => {
       await importInto(chat, slack, { same: ['ann'] });
       undo();
