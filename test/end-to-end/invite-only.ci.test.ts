@@ -30,13 +30,13 @@ let code: string;
 const editConfig = (changes: object): void =>
   writeFileSync(configFile, JSON.stringify({ ...JSON.parse(readFileSync(configFile, 'utf8')), ...changes }));
 
-/** Sends a line as soon as the node listens. */
-async function ask(line: string): Promise<string> {
-  const client = await until('the node listens', () =>
-    LineClient.connect({ host: '127.0.0.1', port: ports.client }).catch(() => undefined),
-  );
-  return client.ask(line).finally(() => client.destroy());
-}
+/** Sends a line as soon as the node listens, and again while it is too early for a decision. */
+const ask = (line: string): Promise<string> =>
+  until('the node serves', async () => {
+    const client = await LineClient.connect({ host: '127.0.0.1', port: ports.client }).catch(() => undefined);
+    const reply = await client?.ask(line).finally(() => client.destroy());
+    return reply?.startsWith('The service is unavailable') === false && reply;
+  });
 
 const request = (path: string, options = {}): Promise<Response> =>
   fetch(`http://127.0.0.1:${ports.http}${path}`, options);
