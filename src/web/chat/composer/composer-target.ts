@@ -8,8 +8,9 @@ import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { QuotedLine } from '../messages/message.tsx';
-import { lineInHistory, type Conversation } from '../model/conversation.ts';
+import { isRoom, keyOf, lineInHistory, type Conversation } from '../model/conversation.ts';
 import { withShownMentions, type ShownMentions } from '../model/edited-mentions.ts';
+import { isMemberOf } from '../model/membership.ts';
 import { withPendingEdits } from '../model/pending.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts, Edit } from '../session/drafts.ts';
@@ -145,7 +146,14 @@ function useCurrentVersion(
   const last = useMemo((): { version: QuotedLine } => ({ version: chosen?.line ?? 'loading' }), [chosen]);
   if (chosen === null) return null;
 
-  const loaded = lineInHistory(state, conversation, chosen.id) ?? quote;
+  // A quote can come from an open room that the user has left, and whose name another room has taken. The
+  // user can still read that message, but can neither reply to it nor edit it.
+  const isOutside =
+    quote &&
+    state.isLoaded &&
+    isRoom(quote.conversation) &&
+    !isMemberOf(state.rooms.get(keyOf(quote.conversation)));
+  const loaded = lineInHistory(state, conversation, chosen.id) ?? (isOutside ? null : quote);
   if (loaded !== undefined) last.version = loaded ?? 'hidden';
   return last.version;
 }

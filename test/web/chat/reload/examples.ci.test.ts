@@ -271,3 +271,38 @@ it('a room that was read offline gets a badge for the messages that the node has
   await rest(browser);
   expect(page.state.conversations.get('#den')?.unread).toBe(40);
 });
+
+it('the composer loses its quote from a room that the user has left, when an import takes its name', async () => {
+  const { cluster, browser, page, send } = await setUp(1);
+  cluster.apply('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
+  cluster.apply('ann', { kind: 'join', room: '#hall' });
+  const id = send('ben', '#hall');
+  page.screen.go({ kind: 'conversation', name: '#hall', thread: 0 });
+  await rest(browser);
+  page.screen.composer?.replyTo({ id });
+  await rest(browser);
+  expect(page.screen.composer?.replyingTo?.id).toBe(id);
+
+  // The room is open, so Ann can still read the message.
+  cluster.apply('ann', { kind: 'leave', room: '#hall' });
+  cluster.endBatch();
+  await rest(browser);
+  const members = [{ account: cluster.accountOf('ann')!, rank: 'member' as const }];
+  cluster.apply('', {
+    kind: 'bring',
+    origin: 'slack T1 C1',
+    beginning: { kind: 'room', name: '#hall', topic: '', aside: '#old' },
+    after: 0,
+    authors: [],
+    lines: [],
+    opening: { members, entry: 'open', shows: 'all', writes: 'all', topics: 'all' },
+  });
+  cluster.endBatch();
+  await rest(browser);
+  expect(page.screen.composer).toMatchObject({ replyId: id, quote: 'hidden' });
+
+  cluster.apply('ann', { kind: 'join', room: '#old' });
+  cluster.endBatch();
+  await rest(browser);
+  expect(page.screen.composer?.replyingTo).toMatchObject({ id, conversation: '#old' });
+});
