@@ -123,7 +123,8 @@ class Episode {
       this.#checkUnsent();
     }
 
-    if (await world.check()) {
+    // Only the laptop's first socket has a good link. After a timeout, it shares the phone's outages.
+    if (await world.check(this.#laptop)) {
       this.#checkUnsent();
       await this.#checkLaptop();
       this.#checkUnread();

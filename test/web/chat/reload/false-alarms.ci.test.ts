@@ -6,7 +6,7 @@ import { IN_LATER, outgoingCommand } from '../../../../src/web/chat/model/outgoi
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
 import { Cluster } from './cluster.ts';
-import { rest } from './compare.ts';
+import { rest, secondDevice } from './compare.ts';
 import { Page } from './page.ts';
 import { World } from './world.ts';
 
@@ -54,6 +54,24 @@ it.each([30, 31, 32, 33, 34])('waits for the page to connect after an outage of 
   onTestFinished(() => other.close());
 
   expect(await world.check()).toBe(true);
+});
+
+it.each([22, 26, 30])('waits for a second device to connect after an outage of %i s', async (seconds) => {
+  const { cluster, browser, world } = await setUp();
+  const laptop = (await secondDevice(browser, world.page))!;
+  browser.setNetwork('down');
+  for (let left = seconds; left > 0; left -= 1) {
+    await browser.pass(1_000);
+    await browser.exchange();
+  }
+  cluster.apply('ben', { kind: 'send', to: '#hall', text: 'again', wallTimeMs: 0 });
+
+  // A reloaded page connects at once.
+  browser.setNetwork('up');
+  await world.reload();
+
+  await world.check(laptop);
+  expect(laptop.state.conversations.get('#hall')?.unread).toBe(2);
 });
 
 it('accepts a page that was loaded at the former name of a room', async () => {

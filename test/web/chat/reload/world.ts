@@ -206,17 +206,21 @@ export class World {
     this.page.screen.go(screen.place.value);
   }
 
-  /** Lets the cluster and the page come to rest, and checks the page. Returns false if it was signed out. */
-  async check(): Promise<boolean> {
+  /**
+   * Lets the cluster and the page come to rest, and checks the page. Returns false if it was signed out.
+   * @param laptop a second device that must come to rest too.
+   */
+  async check(laptop: Page | null = null): Promise<boolean> {
     const { cluster, browser } = this;
     browser.delays = null;
     cluster.finishUpkeep();
     await this.reconnect();
     await rest(browser);
 
-    // If the laptop had the socket, the page's attempt may have begun and timed out within the last pause.
-    if (this.page.state.connection.kind === 'alone') {
-      await browser.waitForConnection(this.page);
+    // If one device had a socket, the other's attempt may have begun and timed out within the last pause.
+    for (const page of [this.page, laptop]) {
+      if (page?.state.connection.kind !== 'alone') continue;
+      await browser.waitForConnection(page);
       await rest(browser);
     }
 
