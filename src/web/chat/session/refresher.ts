@@ -34,7 +34,7 @@ const ROUND_PAUSE_MS = 1_000;
  */
 const COUNTS_PAUSE_MS = 5_000;
 
-type Parts = Pick<ChatSession, 'state' | 'history' | 'annotations' | 'activity' | 'lists'>;
+type Parts = Pick<ChatSession, 'state' | 'history' | 'annotations' | 'activity' | 'lists' | 'marks'>;
 
 /** What the next round has to load again. */
 interface Stale {
@@ -229,7 +229,7 @@ export class Refresher {
   }
 
   async #runRound(): Promise<void> {
-    const { activity, annotations, history, lists } = this.#parts;
+    const { activity, annotations, history, lists, marks } = this.#parts;
     const stale = this.#stale;
     this.#stale = nothingStale();
     const rangeIn = (name: string) => (stale.isEverything ? ALL_IDS : stale.lines.get(keyOf(name)));
@@ -244,7 +244,9 @@ export class Refresher {
     lists.loadPreviews();
 
     // The page corrects the cluster's counts with the loaded lines, so those must be current first.
-    if (stale.hasCounts) this.#scheduleCounts();
+    // After a reconnection the list precedes the lines, so stale ones may have overruled its counts already.
+    if (stale.hasCounts || marks.hasRecounted) this.#scheduleCounts();
+    marks.hasRecounted = false;
 
     // Quotes are taken from the history where it has them, so they come after it.
     const isStale = ({ id, conversation }: ConversationLine): boolean =>

@@ -306,3 +306,37 @@ it('the composer loses its quote from a room that the user has left, when an imp
   await rest(browser);
   expect(page.screen.composer?.replyingTo).toMatchObject({ id, conversation: '#old' });
 });
+
+it('the badge omits a message that was deleted during an outage, if the user closes the room on reconnecting', async () => {
+  const { cluster, browser, page, send } = await setUp(1);
+  cluster.apply('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
+  cluster.apply('ann', { kind: 'join', room: '#hall' });
+  const ids = [send('ben', '#hall'), send('ben', '#hall')];
+  const hall = () => page.state.conversations.get('#hall');
+  browser.hasFocus = false;
+  page.screen.go({ kind: 'conversation', name: '#hall', thread: 0 });
+  await rest(browser);
+
+  browser.setNetwork('down');
+  await browser.runTasks();
+  cluster.apply('', {
+    kind: 'delete-before',
+    beforeMs: Number.MAX_SAFE_INTEGER,
+    messages: [ids[0]!],
+    mail: [],
+  });
+  cluster.endBatch();
+  browser.setNetwork('up');
+  await browser.waitForSocket();
+  for (let trips = 0; trips < 10 && hall()?.unread !== 1; trips += 1) {
+    browser.send();
+    await browser.receive();
+  }
+  expect(hall()?.unread).toBe(1);
+
+  // The list has arrived, but the loaded lines are still stale when the page counts them.
+  page.screen.go({ kind: 'list' });
+  await browser.runTasks();
+  await rest(browser);
+  expect(hall()?.unread).toBe(1);
+});
