@@ -9,7 +9,8 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, clientKey, conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { AT_MS, CHECKED, FIRST_COMMANDS, KEY } from './first-commands.ts';
+import { AT_MS, FIRST_COMMANDS, KEY } from './first-commands.ts';
+import { VERSION_13_COMMANDS } from './version-13-commands.ts';
 
 /** Added in version 4 of the rules, except for the three import commands of version 5. */
 const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
@@ -530,17 +531,6 @@ const VERSION_12_COMMANDS: readonly (readonly [CommandBody, string])[] = [
     { kind: 'bring-people', operator: 'root', from: 's', people: [], asGuests: true },
     '52 04726f6f740173000201',
   ],
-];
-
-/** Added in version 13 of the rules. */
-const VERSION_13_COMMANDS: readonly (readonly [CommandBody, string])[] = [
-  [{ kind: 'verified', proof: CHECKED }, '76 02ac0202'],
-  [{ kind: 'alarm', fault: 'down', node: 'n2', verdict: 'faulty', text: 'hi' }, '77 00026e3200026869'],
-  [{ kind: 'alarm', fault: 'disk', node: 'n2', verdict: 'well', text: 'hi' }, '77 01026e3201026869'],
-  [{ kind: 'alarm', fault: 'backup', node: 'n2', verdict: 'removed', text: 'hi' }, '77 02026e3203026869'],
-  [{ kind: 'alarm', fault: 'renewal', node: '', verdict: 'unknown', text: '' }, '77 03000200'],
-  [{ kind: 'alarm-message', account: accountIndex(300) }, '78 ac02'],
-  [{ kind: 'alarm-emailed', account: accountIndex(42), number: 300 }, '79 2aac02'],
 ];
 
 export const ALL_COMMANDS = [
