@@ -28,7 +28,7 @@ const tabs: Person[] = [];
 beforeAll(async () => {
   [browser, cluster] = await Promise.all([
     startChromium(),
-    RealCluster.launch({ nodes: 1, limits: { clientsPerAccount: 8 } }),
+    RealCluster.launch({ nodes: 1, limits: { clientsPerAccount: 7 } }),
   ]);
   await ask('1|host');
 });
@@ -279,7 +279,7 @@ describe("a tab's next ID", () => {
 
     // That closes the old ID's connection, and idle clients are evicted first.
     await hasLogin(cluster, old[0]!);
-    for (let n = 0; n < 8; n += 1) await ask(`hello|${`${n}`.repeat(22)}|1|device`, `0|${user.name}123`);
+    for (let n = 0; n < 7; n += 1) await ask(`hello|${`${n}`.repeat(22)}|1|device`, `0|${user.name}123`);
     await endOthers(user);
     await link.repair();
 

@@ -152,14 +152,23 @@ describe('single sign-on and password reset in the browser', () => {
     await openAccount();
     expect(await page.getByText('Change your password').count()).toBe(0);
     await page.getByText('App passwords', { exact: true }).click();
-    const createAppPassword = async (name: string): Promise<string> => {
+    const requestAppPassword = async (name: string): Promise<void> => {
       await typeInto(page.getByLabel('Name of the program'), name);
       await button('Create').click();
-      return page.getByLabel(`The password for ${name}`).inputValue();
     };
+    const passwordFor = (name: string) => page.getByLabel(`The password for ${name}`).inputValue();
+
+    // Her first sign-in had no prompt, so it is not a recent one.
+    await requestAppPassword('terminal');
+    await button('Sign in with Example Ltd').click();
+    const terminalPassword = await passwordFor('terminal');
+    await requestAppPassword('irssi');
+    const irssiPassword = await passwordFor('irssi');
+    await page.keyboard.press('Escape');
+    await openAccount();
 
     // The terminal client logs in with an app password, and then tries to set the account's password.
-    const typed = `0|ann123|${await createAppPassword('terminal')}\npassword||mine\n`;
+    const typed = `0|ann123|${terminalPassword}\npassword||mine\n`;
     const chat = await Command.run(['chat'], cluster.folder, typed);
     expect(chat.stdout).toContain('user : ann is now logged in');
     expect(chat.stdout).toContain('an app password only logs in');
@@ -168,7 +177,7 @@ describe('single sign-on and password reset in the browser', () => {
     const folder = mkdtempSync(join(cluster.folder, 'irssi-'));
     const tmux = (...words: readonly string[]) => spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words]);
     const { port = 0 } = cluster.node('n2').irc ?? {};
-    const irssi = `irssi --home=${folder} -c 127.0.0.1 -p ${port} -n ann -w ${await createAppPassword('irssi')}`;
+    const irssi = `irssi --home=${folder} -c 127.0.0.1 -p ${port} -n ann -w ${irssiPassword}`;
     tmux('-f', '/dev/null', 'new-session', '-d', '-x', '100', '-y', '30', ...irssi.split(' '));
     await until('irssi is logged in', () =>
       String(tmux('capture-pane', '-p').stdout).includes('End of /MOTD') ? true : undefined,
