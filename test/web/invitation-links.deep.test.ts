@@ -128,6 +128,29 @@ describe('an invitation link (needs Chromium)', () => {
     expect(await dialog(eve).count()).toBe(0);
   });
 
+  it('is offered by the settings that hold now, and not by those of the loaded page', async () => {
+    const fresh = await RealCluster.launch({ nodes: 1 });
+    onTestFinished(() => fresh.remove());
+    const ann = await Person.open(fresh, 'n1', 'ann', browser);
+    await ann.createAccount(PASSWORD);
+    await see(ann, 'create a second account');
+
+    // The page was loaded while anybody could sign up, when its plain address was enough.
+    await operate(fresh, 'POST', '/registration', { registration: 'invited' });
+    await operate(fresh, 'POST', '/people/ann/admin');
+    await operate(fresh, 'POST', '/mail', { server: 'smtp://127.0.0.1:1', from: 'chat@example.com' });
+
+    await button(ann, 'All people').click();
+    await see(ann, 'Ask one of them to invite a colleague.');
+    expect(await button(ann, 'Invite a colleague').count()).toBe(0);
+    await ann.page.keyboard.press('Escape');
+
+    await button(ann, 'Administration').click();
+    await ann.page.getByRole('tab', { name: 'Invitations' }).click();
+    await button(ann, 'Invite a colleague').click();
+    await see(ann, 'Each gets an email with its own link.');
+  });
+
   it('is what the only user is told to create', async () => {
     const empty = await RealCluster.launch({ nodes: 1 });
     onTestFinished(() => empty.remove());

@@ -11,7 +11,7 @@ import { nextAccountName, deriveAccountName } from '../model/names.ts';
 import { useHasLastedLong } from '../navigation/connection-banner.tsx';
 import type { SignInOutcome } from '../session/chat-session.ts';
 import {
-  fetchPageSetting,
+  fetchPageSettings,
   forgetInvitation,
   invitationLink,
   pageSetting,
@@ -114,7 +114,7 @@ export function useSignIn(tab: Tab): SignInState {
   useEffect(() => {
     // The browser may be showing a cached page.
     if (registration !== 'open')
-      void fetchPageSetting('registration').then(asRegistration).then(setRegistration);
+      void fetchPageSettings().then((setting) => setRegistration(asRegistration(setting('registration'))));
   }, []);
 
   const start: Start = {

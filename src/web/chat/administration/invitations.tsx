@@ -8,7 +8,7 @@ import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { isSsoRequiredOfAll } from '../session/page-parameters.ts';
-import { useCanSendEmail } from '../ui/use-can-send-email.ts';
+import { useCurrentSettings } from '../ui/use-current-settings.ts';
 import { InviteGuest } from './invite-guest.tsx';
 import { Invite } from './invite.tsx';
 import { List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
@@ -31,12 +31,13 @@ export function Invitations(tab: TabProps): JSX.Element {
   const reload = (): void => setReloads((count) => count + 1);
   const list = useList(tab.session, requestLine('administration', 'invitations'), reloads);
 
-  const canSendEmail = useCanSendEmail();
+  const setting = useCurrentSettings();
+  const canSendEmail = setting('mail') !== null;
   const unsent = (list.lines ?? []).filter((line) => line.split('|')[1]?.includes('email=none')).length;
 
   return (
     <>
-      {isSsoRequiredOfAll() ? (
+      {isSsoRequiredOfAll(setting) ? (
         <InviteColleague session={tab.session} hasAdministrators={false} />
       ) : (
         <Invite {...tab} onChange={reload} />

@@ -20,11 +20,14 @@ type SettingName =
   | 'cluster'
   | 'login-days';
 
+/** Returns the value of a setting, or null if it is absent. */
+export type PageSettings = (name: SettingName) => string | null;
+
 /**
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`
  * is the server's name for the display name of the single sign-on provider.
  */
-export const pageSetting = (name: SettingName): string | null =>
+export const pageSetting: PageSettings = (name) =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 
 /** Whether the page came from a loopback address, which other people cannot open. */
@@ -32,24 +35,23 @@ export const isLoopback = (): boolean => /^(localhost|127(\.\d+){3}|\[::1\])$/.t
 
 const FETCH_TIMEOUT_MS = 5_000;
 
-/**
- * Fetches the page again, and reads a setting as it is now. If no node answers, the result is the
- * setting of the open page.
- */
-export async function fetchPageSetting(name: SettingName): Promise<string | null> {
+/** Fetches the page again for its current settings. If no node answers, they are those of the open page. */
+export async function fetchPageSettings(): Promise<PageSettings> {
   const html = await fetchFromAnyNode('/', { read: (page) => page.text(), timeoutMs: FETCH_TIMEOUT_MS });
-  if (html === null) return pageSetting(name);
+  if (html === null) return pageSetting;
 
-  // The node writes the special characters of HTML as numbers, such as `&#38;`.
-  const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(html) ?? [];
-  return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
+  return (name) => {
+    // The node writes the special characters of HTML as numbers, such as `&#38;`.
+    const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(html) ?? [];
+    return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
+  };
 }
 
 /** The display name of the single sign-on provider; null if there is none. */
-export const ssoProviderName = (): string | null => pageSetting('company');
+export const ssoProviderName = (setting: PageSettings = pageSetting): string | null => setting('company');
 
 /** Whether a password only links its account to the provider, and nobody can sign up with one. */
-export const isSsoRequiredOfAll = (): boolean => pageSetting('sso') === 'all';
+export const isSsoRequiredOfAll = (setting: PageSettings = pageSetting): boolean => setting('sso') === 'all';
 
 /** A password reset link from an email. Its login ticket serves as a one-time password. */
 export interface ResetLink {
