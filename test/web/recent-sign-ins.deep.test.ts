@@ -40,7 +40,7 @@ beforeAll(async () => {
   site = `http://127.0.0.1:${port}`;
   vi.stubEnv('NODE_EXTRA_CA_CERTS', join(import.meta.dirname, '../support/certificates/authority.pem'));
   const secret = 'one-secret-for-all-nodes-and-operators';
-  cluster = await RealCluster.launch({ nodes: 1, publicUrl: site, secret, nextRules: true });
+  cluster = await RealCluster.launch({ nodes: 1, publicUrl: site, secret });
   ports.release();
   link = new LinkProxy(port, cluster.node('n1').http.port);
   provider = await CertifiedProvider.open([`${site}/login/done`]);

@@ -10,10 +10,7 @@ let cluster: RealCluster;
 let browser: Browser;
 beforeAll(async () => {
   vi.stubEnv('TEST_LATENCY_MS', '20');
-  [cluster, browser] = await Promise.all([
-    RealCluster.launch({ nodes: 1, nextRules: true }),
-    startChromium(),
-  ]);
+  [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
 });
 afterAll(async () => {
   await browser?.close();

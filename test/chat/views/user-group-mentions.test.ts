@@ -3,9 +3,8 @@ import { expect, it } from 'vitest';
 import { withoutYielding } from '../../../src/base/work.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
-import { chatWithNextRules, create, deleteAccount, send, type TestConnection } from '../harness.ts';
+import { Chat, create, deleteAccount, send, type TestConnection } from '../harness.ts';
 import { isSuccess } from '../inspected-chat.ts';
 import { Dice } from '../privacy/dice.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
@@ -23,7 +22,7 @@ interface User {
 
 /** A room in which ann mentions names, and a naive model of it. */
 class ModelledRoom {
-  readonly #chat = chatWithNextRules();
+  readonly #chat = new Chat();
   readonly #ann = this.#chat.createUser('ann');
   readonly #users = new Map<string, User>();
   /** The one name that each message has now. */
@@ -87,7 +86,7 @@ class ModelledRoom {
   }
 
   check(node: 'warm' | 'restored'): void {
-    const machine = node === 'warm' ? this.#chat.machine : copyOf(this.#chat.machine, NEXT_RULES);
+    const machine = node === 'warm' ? this.#chat.machine : copyOf(this.#chat.machine);
 
     for (const [name, { joinedAt, userGroups }] of this.#users) {
       const activity = [...this.#messages]

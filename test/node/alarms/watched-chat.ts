@@ -7,9 +7,8 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { AlarmWatch } from '../../../src/node/alarms/alarm-watch.ts';
 import type { HealthReport } from '../../../src/node/alarms/findings.ts';
 import type { Email, Outcome } from '../../../src/transport/mail/mail.ts';
-import { chatWithNextRules, n1, type Chat, type TestConnection } from '../../chat/harness.ts';
+import { Chat, n1, type TestConnection } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 
 export const HEALTHY: HealthReport = { down: 'well', disk: 'well', backup: 'well', renewal: 'well' };
 export const FAULT = { detail: 'Repair it.' };
@@ -45,7 +44,7 @@ export class WatchedChat {
   #watch = this.#newWatch();
 
   constructor(limits: Partial<ChatLimits> = {}) {
-    this.chat = chatWithNextRules(limits);
+    this.chat = new Chat(limits);
     const server = { server: 'smtp://mail.example.com', from: 'chat@example.com', user: '', password: '' };
     this.operate({ kind: 'mail', mail: 'on', ...server });
   }
@@ -70,7 +69,7 @@ export class WatchedChat {
 
   /** The new leader knows only a snapshot. Cluster time loses what has passed since the last entry. */
   elect(): void {
-    this.chat = this.chat.withMachine(copyOf(this.chat.machine, NEXT_RULES));
+    this.chat = this.chat.withMachine(copyOf(this.chat.machine));
     this.#watch = this.#newWatch();
     this.#lastEntryMs = this.nowMs;
   }

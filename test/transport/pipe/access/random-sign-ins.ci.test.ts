@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/base/units.ts';
 import { FLOOR } from '../../../../src/chat/version-table.ts';
-import { chatWithNextRules, checkedLogin } from '../../../chat/harness.ts';
+import { Chat, checkedLogin } from '../../../chat/harness.ts';
 import { assertAmounts } from '../../../chat/situations.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import { randomRuns } from '../../../support/test-depth.ts';
@@ -205,7 +205,7 @@ it("a guarded change works exactly if this login or connection has had the accou
 });
 
 it("a check counts as verified only if it has matched the present password of the caller's account", () => {
-  const chat = chatWithNextRules();
+  const chat = new Chat();
   const [ann] = ['ann', 'ben'].map((name) => chat.createUser(name, undefined, 'hash'));
   const checksNow = () =>
     ['ann123', 'ben123'].flatMap((id) => [true, false].map((matches) => checkedLogin(chat, id, matches)));
