@@ -36,13 +36,13 @@ async function chargeAndSettle({ http, connect }: Attempt): Promise<readonly str
   return [await http('POST', '/limits', { storedMessages: STORED_MESSAGES })];
 }
 
-/** Deletes a diarist, and waits until the account has left its last room, whose name is then free. */
+/** Deletes a diarist, and waits until the account has left its last room, whose name is then reserved. */
 async function deleteDiarist({ http, device, round }: Attempt): Promise<string> {
   const name = DIARISTS[round]!;
   const reply = await http('DELETE', `/people/${name}`);
   await until(`${name} has left all rooms`, async () => {
-    const [created = ''] = await device.send([`create|${diaryOf(name, DIARIES - 1)}|invited`]);
-    return OK.test(created);
+    const [refusal = ''] = await device.send([`create|${diaryOf(name, DIARIES - 1)}|invited`]);
+    return refusal.includes('stays reserved');
   });
   return reply;
 }

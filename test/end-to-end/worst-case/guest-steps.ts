@@ -33,6 +33,8 @@ export const GUEST_STEPS: Readonly<Record<string, Step>> = {
       const { connect, http, name, number } = attempt;
       const code = randomCode().replaceAll(/[-_]/g, 'x');
       await http('POST', '/registration', { registration: 'invited' });
+      // An earlier step made #big a welcome room, which admits no guests.
+      await http('POST', '/welcome', { rooms: '' });
 
       // Only a room operator may invite a guest, so the actor is an administrator for this step.
       await http('POST', `/people/${name}/admin`, {});
