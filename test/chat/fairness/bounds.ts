@@ -30,7 +30,7 @@ const SHORT_STEPS = 4_000;
 
 export interface Violation {
   readonly name: RequestName;
-  readonly bound: 'turn' | 'total' | 'blocking' | 'counting';
+  readonly bound: 'growth' | 'turn' | 'total' | 'blocking' | 'counting';
   /** Names the request and both counts. */
   readonly text: string;
 }
@@ -45,7 +45,7 @@ const nLogN = (size: number): number => size * Math.log(size);
 /** Each row has a bound, the count that it limits, the wording of a violation, and the check. */
 const BOUNDS: readonly (readonly [Violation['bound'], keyof Cost, string, Check])[] = [
   [
-    'turn',
+    'growth',
     'turnSteps',
     'a turn grows with the chat',
     (small, large, _, size) => large.turnSteps > (1 + TURN_SHARE) * small.turnSteps + slack(size),

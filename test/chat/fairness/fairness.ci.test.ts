@@ -14,8 +14,8 @@
  *
  * The test compiles a step counter into every function and loop of `src`, so it also sees loops that charge
  * nothing to `base/work.ts`. A request fails in these cases:
- * - One of its turns exceeds a fixed bound, or grows by more than half from N to 10 N. A flat copy of a list
- *   of IDs is allowed, because it is very fast.
+ * - One of its turns exceeds a fixed bound, or grows by more than half, both from N to 10 N and from 2 N to
+ *   20 N. A flat copy of a list of IDs is allowed, because it is very fast.
  * - Its total grows faster than N log N, both from N to 10 N and from 2 N to 20 N. The second comparison
  *   rules out linear work whose lines are cheaper in the smallest chat.
  * - It blocks on the disk, although it could yield while the data loads.
