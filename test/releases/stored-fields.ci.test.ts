@@ -34,10 +34,7 @@ const NEVER_RECORDED = [
 ];
 
 /** The fields that no recording sets yet. The next recording must set them, and empty this list. */
-const NOT_YET_RECORDED = namesIn(`
-  connection.verified verification.account verification.atMs
-  reservedName.holder reservedName.key reservedName.untilMs
-`);
+const NOT_YET_RECORDED = namesIn('');
 
 /** The codec of each item that has declared fields. */
 const CODECS = new Map<number, { readonly layout: Layout; readonly read: (reader: ByteReader) => unknown }>([

@@ -24,6 +24,7 @@ export const RELEASES = [
   '1.0.0',
   '1.1.0',
   '1.2.0',
+  '2.0.0',
 ] as const;
 
 /** The releases that can run beside the current one. The programs of those below the floor are deleted. */

@@ -10,7 +10,7 @@ import { packFolder, unpackFolder } from '../../releases/folder-archive.ts';
 import { releaseOf } from '../../releases/stored-release.ts';
 
 /** The releases whose page is recorded, oldest first. */
-export const RECORDED_PAGES = ['1.0.0', '1.1.0', '1.2.0'] as const;
+export const RECORDED_PAGES = ['1.0.0', '1.1.0', '1.2.0', '2.0.0'] as const;
 
 /** The items of a browser's `localStorage`. */
 export type StoredItems = readonly { readonly name: string; readonly value: string }[];

@@ -128,8 +128,11 @@ describe.each(RECORDED_PAGES)('the browser storage of %s (needs Chromium)', (ver
     expect(await storedCopies()).toEqual(expected);
   });
 
-  it('moves the marks of Activity to the cluster', async ({ skip }) => {
-    const items = recording.cleo ?? skip();
+  // Later releases serve no version of the rules under which the page kept the marks itself.
+  if (!version.startsWith('1.')) return;
+
+  it('moves the marks of Activity to the cluster', async () => {
+    const items = recording.cleo ?? [];
     const ask = await queriesAs('cleo');
     const hasMarks = (keys: readonly string[]): boolean => keys.includes('conclave.activity.cleo');
     expect(hasMarks(items.map(({ name }) => name))).toBe(true);
