@@ -151,6 +151,20 @@ describe('an invitation link (needs Chromium)', () => {
     await see(ann, 'Each gets an email with its own link.');
   });
 
+  it('is asked for by the sign-in card of a tab that was loaded while anybody could sign up', async () => {
+    const fresh = await RealCluster.launch({ nodes: 1 });
+    onTestFinished(() => fresh.remove());
+    const ann = await Person.open(fresh, 'n1', 'ann', browser);
+    await ann.createAccount(PASSWORD);
+    await see(ann, 'create a second account');
+
+    await operate(fresh, 'POST', '/registration', { registration: 'invited' });
+    await operate(fresh, 'POST', '/people/ann/logout');
+
+    await button(ann, 'New account').click();
+    await ann.page.getByLabel('Invitation code').waitFor();
+  });
+
   it('is what the only user is told to create', async () => {
     const empty = await RealCluster.launch({ nodes: 1 });
     onTestFinished(() => empty.remove());
@@ -159,7 +173,8 @@ describe('an invitation link (needs Chromium)', () => {
     await see(ann, 'create a second account');
 
     await operate(empty, 'POST', '/registration', { registration: 'invited' });
-    await ann.page.reload();
+    await button(ann, 'All people').click();
+    await ann.page.keyboard.press('Escape');
     await see(ann, 'An operator can bring people in with conclave invitations create.');
     await operate(empty, 'POST', '/people/ann/admin');
     await see(ann, 'Open Administration, and choose Invite a colleague.');

@@ -6,7 +6,7 @@ import { Logo } from '../../shared/logo.tsx';
 import { say } from '../i18n/say.ts';
 import { chatName, signInTitle } from '../model/titles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { fetchPageSettings } from '../session/page-parameters.ts';
+import { pageSetting, refreshPageSettings } from '../session/page-parameters.ts';
 import { useStore } from '../session/store.ts';
 
 export function CardHeading({ session }: { readonly session: ChatSession }): JSX.Element {
@@ -19,8 +19,8 @@ export function CardHeading({ session }: { readonly session: ChatSession }): JSX
   useEffect(() => {
     const refresh = async (): Promise<void> => {
       if (document.hidden) return;
-      const setting = await fetchPageSettings();
-      const teamName = setting('team') ?? '';
+      await refreshPageSettings();
+      const teamName = pageSetting('team') ?? '';
       session.state.change((now) => ({ ...now, teamName }));
     };
     const onChange = (): void => void refresh();

@@ -11,7 +11,6 @@ import { nextAccountName, deriveAccountName } from '../model/names.ts';
 import { useHasLastedLong } from '../navigation/connection-banner.tsx';
 import type { SignInOutcome } from '../session/chat-session.ts';
 import {
-  fetchPageSettings,
   forgetInvitation,
   invitationLink,
   pageSetting,
@@ -24,6 +23,7 @@ import { interruptedSignUp } from '../session/sign-up.ts';
 import { completeSsoLogin, forgetSsoPurpose, ssoSubject } from '../session/sso-login.ts';
 import { Store, useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
+import { useCurrentSettings } from '../ui/use-current-settings.ts';
 import { refuseWeakPassword } from './new-password.ts';
 
 /**
@@ -110,12 +110,10 @@ export function useSignIn(tab: Tab): SignInState {
   const isSlow = useHasLastedLong(isBusy && !isChecking && !isAskingForCode);
   const [problem, setProblem] = useState('');
 
-  const [registration, setRegistration] = useState(() => asRegistration(pageSetting('registration')));
-  useEffect(() => {
-    // The browser may be showing a cached page.
-    if (registration !== 'open')
-      void fetchPageSettings().then((setting) => setRegistration(asRegistration(setting('registration'))));
-  }, []);
+  // The browser may be showing a cached page, or a login may have ended because the settings changed.
+  useCurrentSettings();
+  const [needsInvitation, setNeedsInvitation] = useState(false);
+  const registration = needsInvitation ? 'invited' : asRegistration(pageSetting('registration'));
 
   const start: Start = {
     isReset: reset !== null,
@@ -123,7 +121,8 @@ export function useSignIn(tab: Tab): SignInState {
     isInterrupted: interruptedName !== undefined,
     registration,
   };
-  const [mode, setMode] = useState(() => firstMode(tab, start));
+  const [chosenMode, setMode] = useState(() => firstMode(tab, start));
+  const mode = isSsoRequiredOfAll() && MODES_WITHOUT_SSO.includes(chosenMode) ? 'sign-in' : chosenMode;
   const switchMode = (next: Mode): void => {
     setMode(next);
     setProblem('');
@@ -154,7 +153,7 @@ export function useSignIn(tab: Tab): SignInState {
       case 'refused':
         return outcome.reason === 'must-link' ? setMode('link') : setProblem(outcome.why);
       case 'needs-invitation':
-        setRegistration('invited');
+        setNeedsInvitation(true);
         return setProblem(say('invitationNeeded'));
       case 'taken':
         setTakenAccount(parsedName.account);
@@ -272,12 +271,14 @@ interface Start {
 /** Whether the user is linking an account, or may want to. A plain sign-on would create a second one. */
 const mayLink = (): boolean => ssoSubject('link') !== null || mayHaveAccount();
 
+/** The forms that are of no use while single sign-on is required of all. */
+const MODES_WITHOUT_SSO: readonly Mode[] = ['create', 'request-reset', 'reset-password'];
+
 function firstMode(
   { lastAccountName }: Tab,
   { isReset, isInvited, isInterrupted, registration }: Start,
 ): Mode {
   if (!isReset && mayLink()) return 'link';
-  if (isSsoRequiredOfAll()) return 'sign-in';
   if (isReset) return 'reset-password';
   if (isInterrupted) return 'sign-in';
   if (isInvited) return 'create';

@@ -7,7 +7,7 @@ import { InviteColleague } from '../account/invite-colleague.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
-import { isSsoRequiredOfAll } from '../session/page-parameters.ts';
+import { isSsoRequiredOfAll, pageSetting } from '../session/page-parameters.ts';
 import { useCurrentSettings } from '../ui/use-current-settings.ts';
 import { InviteGuest } from './invite-guest.tsx';
 import { Invite } from './invite.tsx';
@@ -31,13 +31,13 @@ export function Invitations(tab: TabProps): JSX.Element {
   const reload = (): void => setReloads((count) => count + 1);
   const list = useList(tab.session, requestLine('administration', 'invitations'), reloads);
 
-  const setting = useCurrentSettings();
-  const canSendEmail = setting('mail') !== null;
+  useCurrentSettings();
+  const canSendEmail = pageSetting('mail') !== null;
   const unsent = (list.lines ?? []).filter((line) => line.split('|')[1]?.includes('email=none')).length;
 
   return (
     <>
-      {isSsoRequiredOfAll(setting) ? (
+      {isSsoRequiredOfAll() ? (
         <InviteColleague session={tab.session} hasAdministrators={false} />
       ) : (
         <Invite {...tab} onChange={reload} />

@@ -14,6 +14,7 @@ import { conversationName } from '../model/names.ts';
 import { isAdministrator } from '../model/roles.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { isLoopback, isSsoRequiredOfAll, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
+import { useCurrentSettings } from '../ui/use-current-settings.ts';
 import type { DetailsTab } from './conversation-header.tsx';
 
 const WAVE = '👋';
@@ -75,7 +76,7 @@ const isNotes = ({ name }: Conversation, { account }: ChatState): boolean =>
  */
 function introText(conversation: Conversation, state: ChatState): ComponentChildren {
   const isAlone = hasMemberRights(state) && state.people.size < 2 && state.online.size < 2;
-  if (isAlone) return invitationHint(state);
+  if (isAlone) return <InvitationHint state={state} />;
 
   const { name, excerpt } = conversation;
   if (isNotes(conversation, state)) return say('Keep drafts, links and files here.');
@@ -92,7 +93,8 @@ function introText(conversation: Conversation, state: ChatState): ComponentChild
 }
 
 /** Names a way to get a second user that the server's settings allow. */
-function invitationHint(state: ChatState): ComponentChildren {
+function InvitationHint({ state }: Pick<ChatProps, 'state'>): ComponentChildren {
+  useCurrentSettings();
   const registration = isSsoRequiredOfAll() ? 'closed' : pageSetting('registration');
   if (registration === 'open' && isLoopback()) return say('firstUserHint');
 

@@ -11,7 +11,7 @@ import { formatList, say, sayWith } from '../i18n/say.ts';
 import type { ConnectionState } from '../model/chat-state.ts';
 import { assessCluster, type ClusterSummary, type NodeReport } from '../model/local-cluster.ts';
 import { browserStorage } from '../session/device-storage.ts';
-import { isLoopback, pageSetting } from '../session/page-parameters.ts';
+import { isLoopback, ownNodeSetting } from '../session/page-parameters.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
 
@@ -26,7 +26,7 @@ interface TipProps {
 
 /** Shows and requests nothing in a production chat, or for a visitor from another machine. */
 export function FailoverTip({ connection }: TipProps): JSX.Element | null {
-  const command = pageSetting('restart');
+  const command = ownNodeSetting('restart');
   if (command === null || !isLoopback()) return null;
   return (
     <div role="status">

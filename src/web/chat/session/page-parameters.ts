@@ -8,50 +8,53 @@ import { fetchFromAnyNode } from '../../shared/connections/site-nodes.ts';
 import { browserStorage } from './device-storage.ts';
 import { Store } from './store.ts';
 
+/** The settings of the chat. `company` is the display name of the single sign-on provider. */
 type SettingName =
-  | 'registration'
-  | 'invitations'
-  | 'company'
-  | 'mail'
-  | 'restart'
-  | 'team'
-  | 'password'
-  | 'sso'
-  | 'cluster'
-  | 'login-days';
+  'registration' | 'invitations' | 'company' | 'mail' | 'team' | 'password' | 'sso' | 'login-days';
 
-/** Returns the value of a setting, or null if it is absent. */
-export type PageSettings = (name: SettingName) => string | null;
-
-/**
- * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`
- * is the server's name for the display name of the single sign-on provider.
- */
-export const pageSetting: PageSettings = (name) =>
+const metaContent = (name: string): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
+
+/** Reads a setting of the node that served this page, or null if it is absent. Other nodes may differ. */
+export const ownNodeSetting: (name: 'restart' | 'cluster') => string | null = metaContent;
+
+/** The HTML that `refreshPageSettings` fetched last; null before that. */
+export const fetchedPage = new Store<string | null>(null);
+
+/** Reads a setting from the `<meta>` elements of the newest copy of the page, or null if it is absent. */
+export function pageSetting(name: SettingName): string | null {
+  if (fetchedPage.value === null) return metaContent(name);
+
+  // The node writes the special characters of HTML as numbers, such as `&#38;`.
+  const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(fetchedPage.value) ?? [];
+  return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
+}
+
+const FETCH_TIMEOUT_MS = 5_000;
+
+/** Returns null for another site's page. A captive portal or a proxy may answer with its own. */
+async function readOwnPage(response: Response): Promise<string | null> {
+  const html = await response.text();
+  return html.includes('name="conclave-nodes"') ? html : null;
+}
+
+let refreshing: Promise<void> | null = null;
+
+/** Fetches the page again, unless that is under way. If no node answers, the settings stay. */
+export const refreshPageSettings = (): Promise<void> =>
+  (refreshing ??= fetchFromAnyNode('/', { read: readOwnPage, timeoutMs: FETCH_TIMEOUT_MS }).then((html) => {
+    refreshing = null;
+    fetchedPage.change((before) => html ?? before);
+  }));
 
 /** Whether the page came from a loopback address, which other people cannot open. */
 export const isLoopback = (): boolean => /^(localhost|127(\.\d+){3}|\[::1\])$/.test(location.hostname);
 
-const FETCH_TIMEOUT_MS = 5_000;
-
-/** Fetches the page again for its current settings. If no node answers, they are those of the open page. */
-export async function fetchPageSettings(): Promise<PageSettings> {
-  const html = await fetchFromAnyNode('/', { read: (page) => page.text(), timeoutMs: FETCH_TIMEOUT_MS });
-  if (html === null) return pageSetting;
-
-  return (name) => {
-    // The node writes the special characters of HTML as numbers, such as `&#38;`.
-    const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(html) ?? [];
-    return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
-  };
-}
-
 /** The display name of the single sign-on provider; null if there is none. */
-export const ssoProviderName = (setting: PageSettings = pageSetting): string | null => setting('company');
+export const ssoProviderName = (): string | null => pageSetting('company');
 
 /** Whether a password only links its account to the provider, and nobody can sign up with one. */
-export const isSsoRequiredOfAll = (setting: PageSettings = pageSetting): boolean => setting('sso') === 'all';
+export const isSsoRequiredOfAll = (): boolean => pageSetting('sso') === 'all';
 
 /** A password reset link from an email. Its login ticket serves as a one-time password. */
 export interface ResetLink {

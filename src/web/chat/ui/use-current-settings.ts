@@ -1,13 +1,12 @@
-import { useState } from 'preact/hooks';
-import { fetchPageSettings, pageSetting, type PageSettings } from '../session/page-parameters.ts';
-import { useAsyncEffect } from './async-effect.ts';
+import { useEffect } from 'preact/hooks';
+import { fetchedPage, refreshPageSettings } from '../session/page-parameters.ts';
+import { useStore } from '../session/store.ts';
 
 /**
- * Returns the server's settings: at first those of the open page, and then those that a node reports. A tab
- * stays open for days, and an operator may just have changed a setting for this very form.
+ * Refreshes what `pageSetting` returns when the component appears, and then renders it again. A tab stays
+ * open for days, and an operator may just have changed a setting for this very form.
  */
-export function useCurrentSettings(): PageSettings {
-  const [{ setting }, setCurrent] = useState({ setting: pageSetting });
-  useAsyncEffect([], async () => setCurrent({ setting: await fetchPageSettings() }));
-  return setting;
+export function useCurrentSettings(): void {
+  useStore(fetchedPage);
+  useEffect(() => void refreshPageSettings(), []);
 }
