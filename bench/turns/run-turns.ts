@@ -30,7 +30,11 @@ export interface TurnsSample {
   readonly figures: Readonly<Record<string, Measurement>>;
 }
 
-const WARM_MS = 500;
+/**
+ * A resumed node takes its suspension for idle time, and prepares the messages of earlier turns for searches.
+ * It notices the load within a second, and stops.
+ */
+const WARM_MS = 1_200;
 const WARM_UP = { warmMs: 0, runMs: 10_000 };
 const WARM_UP_LEVEL: Level = { inFlight: 1024, connections: 16 };
 
